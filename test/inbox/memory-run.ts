@@ -2,16 +2,20 @@ import type test from "node:test";
 import {
   createMessage,
   type Delivery,
-  type Inbox,
   type Intake,
   type MessageHandler,
   type RunOptions,
 } from "../../src/index.ts";
-import type { Settlement } from "../../src/index.ts";
+import type { Settlement, Source } from "../../src/index.ts";
+import type { Run } from "../../src/inbox/run/run.ts";
 import type { MessageInput } from "../../src/message/message.ts";
 
+interface Runs {
+  run(source: Source, handler: MessageHandler, options?: RunOptions): Run | Promise<Run>;
+}
+
 /** A run whose source is under the test's hand. */
-export function runOf(t: test.TestContext, inbox: Inbox, handler: MessageHandler, options?: RunOptions) {
+export function runOf(t: test.TestContext, inbox: Runs, handler: MessageHandler, options?: RunOptions) {
   let started: (intake: Intake) => void;
   const intake = new Promise<Intake>((resolve) => (started = resolve));
   const open = new Map<Delivery, (kind: Settlement["kind"]) => void>();
@@ -28,7 +32,7 @@ export function runOf(t: test.TestContext, inbox: Inbox, handler: MessageHandler
     handler,
     options,
   );
-  t.after(() => run.stop());
+  t.after(async () => (await run).stop());
   return {
     /** Resolves when all of the messages are settled. */
     async deliver(messages: readonly MessageInput[]): Promise<Settlement["kind"][]> {
@@ -43,8 +47,8 @@ export function runOf(t: test.TestContext, inbox: Inbox, handler: MessageHandler
       return Promise.all(settled);
     },
     end: async () => (await intake).end(),
-    finished: () => run.finished,
-    health: () => run.health(),
-    stop: () => run.stop(),
+    finished: async () => (await run).finished,
+    health: async () => (await run).health(),
+    stop: async () => (await run).stop(),
   };
 }

@@ -33,7 +33,7 @@ export interface TestInbox extends TestDatabase {
 }
 
 /** A busy machine must not change how many messages share a transaction. */
-const usual = { consumer: "accounting", retry: { delayMs: 10 }, maxTransactionMs: 60_000 };
+export const usualOptions = { consumer: "accounting", retry: { delayMs: 10 }, maxTransactionMs: 60_000 };
 
 /** An inbox over tables of the test's own, and a table `effect` for handlers to write into. */
 export async function testInbox(
@@ -53,7 +53,7 @@ export async function testInbox(
   const inboxWith = ({ limits: own, ...more }: TestInboxOptions): Inbox =>
     createInboxWith(
       { ...usualLimits, jitter: 0, ...limits, ...own },
-      { ...usual, store, logger, ...options, ...more },
+      { ...usualOptions, store, logger, ...options, ...more },
     );
   return {
     ...database,

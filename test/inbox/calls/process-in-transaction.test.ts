@@ -6,6 +6,7 @@ import { z } from "zod";
 import { createInbox, postgres, versions } from "../../../src/index.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { testPool } from "../../support/postgres.ts";
+import { testBothForms } from "../both-forms.ts";
 import { gate, message, testInbox } from "../support.ts";
 
 test("applies once inside the caller's own transaction, and is undone by its rollback", async (t) => {
@@ -173,12 +174,12 @@ test("throws on what the work throws, so that the caller rolls back", async (t) 
   assert.deepEqual(await effects(), {});
 });
 
-test("leaves the caller's lock_timeout as it was", async (t) => {
-  const { inbox, pool } = await testInbox(t);
+testBothForms("leaves the caller's lock_timeout as it was", async (open) => {
+  const { inbox, pool } = await open();
   const client = await pool.connect();
   await client.query("begin");
   await client.query("set local lock_timeout = '1234ms'");
-  await inbox.processInTransaction(client, message("m1"), () => undefined);
+  await inbox.join(client, message("m1"));
   assert.deepEqual((await client.query("show lock_timeout")).rows, [{ lock_timeout: "1234ms" }]);
   await client.query("commit");
   client.release();

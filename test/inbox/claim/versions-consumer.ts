@@ -1,9 +1,10 @@
 // A process that gets 100 versions of 100 products in an order of its own, and applies the newest.
 import pg from "pg";
-import { createInbox, createMessage, postgres, sql, versions, type Message } from "../../../src/index.ts";
+import { createMessage, sql, versions, type Message } from "../../../src/index.ts";
 import type { Delivery, Intake } from "../../../src/inbox/source.ts";
+import { startEitherForm, type Calls } from "../../support/start-either-form.ts";
 
-const [url = "", schema = "", fate = "ends"] = process.argv.slice(2);
+const [url = "", schema = "", fate = "ends", calls] = process.argv.slice(2);
 const pool = new pg.Pool({
   connectionString: url,
   options: `-c search_path=${schema},public`,
@@ -51,25 +52,30 @@ const source = {
   close: async () => undefined,
 };
 
-const inbox = createInbox({
-  store: postgres(pool, { schema }),
-  ...{ consumer: "shop", lanes: 3, maxBatch: 50, maxCrashes: 1_000 },
-  retry: { delayMs: 10, maxAttempts: 1_000 },
-  protect: versions({
-    entity: (message) => productOf(message).sku,
-    version: (message) => productOf(message).version,
-  }),
-});
-const run = inbox.run(
+const started = await startEitherForm(calls as Calls, {
+  pool,
+  schema,
+  name: "shop",
   source,
-  (message) => {
+  handler: (message: Message) => {
     const { sku, version } = productOf(message);
     if (Math.random() < 0.05) throw new Error("now and then");
     return sql`insert into product values (${sku}, ${version}) on conflict (sku) do update set version = excluded.version`;
   },
-  { workerLeaseMs: 500, maxInHand: 500 },
-);
-const { outcomes } = await run.finished;
+  options: {
+    lanes: 3,
+    maxBatch: 50,
+    maxCrashes: 1_000,
+    retry: { delayMs: 10, maxAttempts: 1_000 },
+    protect: versions({
+      entity: (message) => productOf(message).sku,
+      version: (message) => productOf(message).version,
+    }),
+  },
+  run: { workerLeaseMs: 500, maxInHand: 500 },
+});
+await started.finished;
+const { rows: rejected } = await pool.query("select from quarantine");
 await pool.end();
-if (outcomes.rejected > 0) throw new Error(`${outcomes.rejected} messages were rejected`);
+if (rejected.length > 0) throw new Error(`${rejected.length} messages were rejected`);
 process.disconnect?.();

@@ -17,7 +17,8 @@ import { explain } from "../../../src/operate/explain.ts";
 import { retireSource } from "../../../src/store/sources/retire-source.ts";
 import { until } from "../../support/wait.ts";
 import { runOf } from "../memory-run.ts";
-import { listen, message, testInbox, type TestInboxOptions } from "../support.ts";
+import { testBothForms } from "../both-forms.ts";
+import { listen, message, testInbox, type TestInbox, type TestInboxOptions } from "../support.ts";
 
 interface Price {
   readonly sku: string;
@@ -39,7 +40,10 @@ const record: MessageHandler = (given) =>
 
 /** An inbox that keeps newer versions only, and the versions that were applied, in order. */
 async function openPrices(t: test.TestContext, options: TestInboxOptions = {}) {
-  const opened = await testInbox(t, { protect, ...options });
+  return withHistory(await testInbox(t, { protect, ...options }));
+}
+
+async function withHistory<Opened extends Pick<TestInbox, "pool">>(opened: Opened) {
   const { pool } = opened;
   await pool.query("create table history (n bigserial, sku text, version bigint)");
   return {
@@ -116,8 +120,8 @@ test("versions that were stored first are applied the same way, and leave the qu
   assert.equal((await inbox.accept(list[0]!)).outcome, "duplicate");
 });
 
-test("an older version is only superseded once the newer one is committed", async (t) => {
-  const { inbox, history, quarantined } = await openPrices(t);
+testBothForms("an older version is only superseded once the newer one is committed", async (open) => {
+  const { inbox, history, quarantined } = await withHistory(await open({ protect }));
   const handler: MessageHandler = (given, context) =>
     priceOf(given).version === 6 ? quarantine("no") : record(given, context);
   const results = await inbox.processBatch([price("a", 6), price("a", 5), price("a", 5, "copy")], handler);
@@ -129,9 +133,11 @@ test("an older version is only superseded once the newer one is committed", asyn
   assert.equal((await quarantined()).length, 1);
 });
 
-test("a message that waits while a newer version is applied ends as superseded", async (t) => {
+testBothForms("a message that waits while a newer version is applied ends as superseded", async (open, t) => {
   // It fails until the newer version is applied, however long that takes.
-  const { inbox, history, count } = await openPrices(t, { retry: { delayMs: 10, maxAttempts: 1_000 } });
+  const { inbox, history, count } = await withHistory(
+    await open({ protect, retry: { delayMs: 10, maxAttempts: 1_000 } }),
+  );
   let fails = true;
   const run = runOf(t, inbox, (given, context) => {
     if (priceOf(given).version === 5 && fails) throw new Error("not yet");

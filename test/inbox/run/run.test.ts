@@ -5,6 +5,7 @@ import { receiveMessage } from "../../../src/message/create-message.ts";
 import type { Delivery, Intake, Settlement, Source } from "../../../src/inbox/source.ts";
 import { testPool } from "../../support/postgres.ts";
 import { ownServer } from "../../support/server.ts";
+import { testBothForms } from "../both-forms.ts";
 import { listen, gate, message, recordEffect, testInbox } from "../support.ts";
 
 /** A source that a test plays: it redelivers what is to be retried, and remembers every settlement. */
@@ -61,8 +62,8 @@ const settledOnce = (settled: Map<Delivery, Settlement[]>): void => {
   }
 };
 
-test("settles every delivery exactly once, whatever becomes of it", async (t) => {
-  const { inbox, effects } = await testInbox(t);
+testBothForms("settles every delivery exactly once, whatever becomes of it", async (open) => {
+  const { inbox, effects } = await open();
   const { source, settled, calls } = playedSource([
     message("m1"),
     message("m1"),
@@ -73,14 +74,15 @@ test("settles every delivery exactly once, whatever becomes of it", async (t) =>
     ...Array.from({ length: 500 }, (_, i) => message(`n${i}`, { key: `k${i % 7}` })),
   ]);
   let failed = false;
-  const stats = await inbox.run(source, async (received, context) => {
+  const run = await inbox.run(source, async (received, context) => {
     if (received.id === "poison") throw new Error("always");
     if (received.id === "fails-once" && !failed) {
       failed = true;
       throw new Error("once");
     }
     await recordEffect(received, context);
-  }).finished;
+  });
+  const stats = await run.finished;
   settledOnce(settled);
   assert.equal(stats.inHand, 0);
   assert.equal(stats.outcomes.applied, 501);
@@ -108,15 +110,15 @@ test("holds a source back when enough is in hand, by count and by bytes", async 
   }
 });
 
-test("stops: finishes what is begun, releases the rest, settles, then closes", async (t) => {
-  const { inboxWith, effects } = await testInbox(t);
+testBothForms("stops: finishes what is begun, releases the rest, settles, then closes", async (open) => {
+  const { inboxWith, effects } = await open();
   const inbox = inboxWith({ lanes: 1, maxBatch: 1 });
   const { source, settled, kinds, calls } = playedSource(
     Array.from({ length: 10 }, (_, i) => message(`m${i}`, { key: "k" })),
   );
   const started = gate();
   const finish = gate();
-  const run = inbox.run(source, async (received, context) => {
+  const run = await inbox.run(source, async (received, context) => {
     started.open();
     await finish.opened;
     await recordEffect(received, context);
@@ -167,8 +169,8 @@ test("interrupts a handler that outlasts the stop's deadline, and counts no atte
   assert.deepEqual((await pool.query("select count(*)::int as n from attempt")).rows, [{ n: 0 }]);
 });
 
-test("goes on when a settlement fails: the redelivery is a duplicate", async (t) => {
-  const { inbox, effects, logged } = await testInbox(t);
+testBothForms("goes on when a settlement fails: the redelivery is a duplicate", async (open) => {
+  const { inbox, effects, logged } = await open();
   const played = playedSource([message("m1"), message("m2")]);
   const settle = played.source.settle.bind(played.source);
   let unheard: number | undefined;
@@ -182,7 +184,7 @@ test("goes on when a settlement fails: the redelivery is a duplicate", async (t)
       throw new Error("the broker is away");
     },
   };
-  const stats = await inbox.run(source, recordEffect).finished;
+  const stats = await (await inbox.run(source, recordEffect)).finished;
   assert.ok(unheard === 1 || unheard === 2);
   assert.deepEqual([stats.outcomes.applied, stats.outcomes.duplicate], [2, unheard]);
   assert.deepEqual(await effects(), { m1: 1, m2: 1 });
