@@ -7,6 +7,7 @@ import { forNode } from "./bundle.ts";
 
 const root = resolve(import.meta.dirname, "..");
 const directory = join(root, ".cache", "tests");
+const measuresCoverage = Boolean(process.env["NODE_V8_COVERAGE"]);
 
 export interface TestBundles {
   /** A program for each group of test files, in the same order. */
@@ -30,15 +31,17 @@ export async function bundleTests(groups: readonly (readonly string[])[]): Promi
     splitting: true,
     sourcemap: "linked",
     logLevel: "warning",
-    plugins: [sourcePlaces, chosenPg],
+    plugins: [sourcePlaces, chosenPg, ...(measuresCoverage ? [unbundledSources] : [])],
   });
   const programs = groups.map((group, i) => {
     const program = join(own, `group-${i}.mjs`);
     const imports = group.map((path) => `() => import("./${path.replace(/\.ts$/, ".mjs")}"),\n`);
-    writeFileSync(
-      program,
-      `import { runTestFiles } from "./scripts/test-process.mjs";\nrunTestFiles([\n${imports.join("")}]);\n`,
-    );
+    const lines = [
+      ...(measuresCoverage ? ['import "tsx";'] : []),
+      'import { runTestFiles } from "./scripts/test-process.mjs";',
+      `runTestFiles([\n${imports.join("")}]);\n`,
+    ];
+    writeFileSync(program, lines.join("\n"));
     return program;
   });
   return { programs, remove: () => rmSync(own, { recursive: true, force: true }) };
@@ -61,6 +64,17 @@ const sourcePlaces: Plugin = {
         .replaceAll("import.meta.filename", JSON.stringify(path))
         .replaceAll("import.meta.url", JSON.stringify(pathToFileURL(path).href)),
     }));
+  },
+};
+
+/** Leaves the files of src to tsx. In a bundle, c8 counts lines as reached that never ran. */
+const unbundledSources: Plugin = {
+  name: "unbundled-sources",
+  setup({ onResolve }) {
+    onResolve({ filter: /^\..*\.ts$/ }, ({ path: given, resolveDir }) => {
+      const path = resolve(resolveDir, given);
+      return path.startsWith(join(root, "src/")) ? { path, external: true } : undefined;
+    });
   },
 };
 

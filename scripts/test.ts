@@ -18,9 +18,9 @@ const cores = availableParallelism();
 process.exitCode = await main(process.argv.slice(2));
 
 async function main(argv: readonly string[]): Promise<number> {
-  const { files, words, everything } = chosenFiles(argv);
+  const { files, everything } = chosenFiles(argv);
   if (files.length === 0) {
-    console.error(`No path of a test file holds ${words.join(" or ")}.`);
+    console.error(`No test file matches ${argv.join(" ")}.`);
     return 1;
   }
   // Test processes start with the flags of this one, and do not need its TypeScript loader.

@@ -1,4 +1,4 @@
-# Runs the steps of .ci/run as parallel jobs. test/guarantees.test.ts checks that none is missing.
+# Runs the steps of .ci/run as parallel jobs. test/scripts/ci.test.ts checks that none is missing.
 # This workflow passes actionlint, but has never run on GitHub.
 name: CI
 
@@ -24,12 +24,12 @@ jobs:
           - { steps: install types lint, node: 20 }
           - { steps: test, node: 20 }
           - { steps: test, node: 24 }
-          - { steps: guards, node: 20 }
-          - { steps: more_guards, node: 20 }
-          - { steps: webhooks, node: 20 }
-          - { steps: all_seeds crashes, node: 20 }
-          - { steps: conformance, node: 20 }
-          - { steps: more_conformance, node: 20 }
+          - { steps: guards-1, node: 20 }
+          - { steps: guards-2, node: 20 }
+          - { steps: wider-1, node: 20 }
+          - { steps: wider-2, node: 20 }
+          - { steps: wider-3, node: 20 }
+          - { steps: all_seeds, node: 20 }
           - { steps: install postgres pairs, node: 20 }
     uses: ./.github/workflows/job.yml
     with:

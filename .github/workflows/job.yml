@@ -73,6 +73,16 @@ jobs:
             .cache/pairs/*.log
             .cache/planted/*.log
             .cache/soak.log
+            .cache/standstills/*.json
           include-hidden-files: true
           if-no-files-found: ignore
           retention-days: 14
+      - name: Upload the coverage report
+        if: ${{ !cancelled() && inputs.name == 'coverage' }}
+        uses: actions/upload-artifact@v6
+        with:
+          name: coverage report (attempt ${{ github.run_attempt }})
+          path: .cache/coverage/report
+          include-hidden-files: true
+          if-no-files-found: error
+          retention-days: 30

@@ -11,8 +11,4 @@ permissions:
 
 jobs:
   ci:
-    uses: ./.github/workflows/job.yml
-    with:
-      name: all
-      run: bash .ci/run --all
-      minutes: 240
+    uses: ./.github/workflows/all.yml

@@ -1,4 +1,5 @@
-# Runs the soak test and the planted bugs each week. This workflow passes actionlint, but has never run on GitHub.
+# Runs the soak test, the coverage report, the fuzzer and the planted bugs each week.
+# This workflow passes actionlint, but has never run on GitHub.
 name: Weekly
 
 on:
@@ -16,6 +17,20 @@ jobs:
       name: soak
       run: bash .ci/run install servers && npm run soak -- --minutes 60
       minutes: 100
+
+  coverage:
+    uses: ./.github/workflows/job.yml
+    with:
+      name: coverage
+      run: bash .ci/run coverage
+      minutes: 300
+
+  fuzz:
+    uses: ./.github/workflows/job.yml
+    with:
+      name: fuzz
+      run: bash .ci/run install && npm run fuzz -- --seconds 300
+      minutes: 120
 
   bugs:
     runs-on: ubuntu-latest
