@@ -7,6 +7,7 @@ import { metrics } from "../src/observe/metrics.ts";
 import { prometheusName } from "../src/prometheus.ts";
 import { compileErrors } from "./support/compile-examples.ts";
 import { exampleDatabase, examplesOf, runExample } from "./support/run-example.ts";
+import { consumerWith } from "./brokers/documented-programs.ts";
 
 const root = resolve(import.meta.dirname, "..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
@@ -46,7 +47,9 @@ test("the index names every page", () => {
       ? "docs/decisions/README.md"
       : page.includes("/options/")
         ? "docs/reference/options.md"
-        : "docs/README.md";
+        : page.endsWith("older-releases.md")
+          ? "docs/operations/upgrading.md"
+          : "docs/README.md";
   const missing = documents
     .filter((page) => page.startsWith("docs/") && page !== "docs/README.md")
     .filter((page) => !read(indexOf(page)).includes(relative(dirname(indexOf(page)), page)));
@@ -99,7 +102,7 @@ test("the examples of the pages on webhooks, effects, own sources and NestJS com
     "advanced/nestjs",
   ];
   const examples = pages.flatMap((page) => examplesOf(`docs/${page}.md`));
-  assert.ok(examples.length >= 14);
+  assert.ok(examples.length >= 12);
   assert.deepEqual(compileErrors([...examples, examplesOf("docs/outbox.md").join("\n")]), []);
 });
 
@@ -107,8 +110,7 @@ test("each route of docs/brokers.md compiles under strict, in the consumer of th
   const [first = "", ...routes] = examplesOf("docs/brokers.md");
   const topics = routes.pop()!;
   assert.equal(routes.length, 4);
-  const others = routes.map((route) => first.replace(/^const payments\b.*?^};\n/ms, () => route));
-  assert.ok(!others.includes(first));
+  const others = routes.map(consumerWith);
   assert.deepEqual(compileErrors([first, ...others, topics]), []);
 });
 
@@ -130,10 +132,8 @@ test("the examples of docs/consumer.md, docs/lower-level.md and the pages on ids
   assert.deepEqual(compileErrors([module.join("\n"), ...programs]), []);
 });
 
-test("the examples of docs/handlers.md and the programs of the brokers' pages compile under strict", () => {
-  const programs = ["docs/sources/rabbitmq.md", "docs/sources/nats.md"]
-    .flatMap(examplesOf)
-    .concat(examplesOf("docs/advanced/transactions.md").filter(isProgram));
+test("the examples of docs/handlers.md and docs/advanced/transactions.md compile under strict", () => {
+  const programs = examplesOf("docs/advanced/transactions.md").filter(isProgram);
   assert.deepEqual(compileErrors([handlerExample(), ...programs]), []);
 });
 

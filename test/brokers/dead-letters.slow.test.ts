@@ -17,6 +17,7 @@ import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import type { TestDatabase } from "../support/postgres.ts";
 import { exampleDatabase, examplesOf, runExample, stoppedAfter } from "../support/run-example.ts";
+import { brokerModule, brokerService, confluentService, withModule } from "./documented-programs.ts";
 import { testTopic } from "./kafka/support.ts";
 import { streamAt } from "./nats/support.ts";
 import { queueAt } from "./rabbitmq/support.ts";
@@ -25,10 +26,17 @@ import { testQueue } from "./sqs/support.ts";
 // The programs of docs/sources/dead-letters.md on real brokers. The consumer has applied e1 and died before it acknowledged it; it has
 // never applied e2. The broker gives both up.
 
-// For all but NATS, the page says to use the program of the broker's own page.
-const examples = ["rabbitmq", "sqs", "kafka", "dead-letters"].map(
-  (page) => examplesOf(`docs/sources/${page}.md`)[0]!,
-);
+// For all but NATS, the page says to use the program of docs/brokers.md.
+// The NATS route loses its source, which would take the messages before the server gives them up.
+const withoutSource = brokerModule("nats")
+  .replaceAll(/^import .*nats.*\n/gm, "")
+  .replace(/async source.*?\n {2}},/s, "");
+const examples = [
+  brokerService("rabbitmq"),
+  brokerService("sqs"),
+  confluentService(),
+  withModule(examplesOf("docs/sources/dead-letters.md")[0]!, withoutSource),
+];
 const [rabbitmq = "", sqs = "", kafka = "", nats = ""] = examples;
 const payment = (eventId: string): string => JSON.stringify({ eventId, account: "a", amount: 5 });
 
@@ -37,7 +45,7 @@ async function databaseWithE1(t: TestContext): Promise<TestDatabase> {
   const { pool, schema } = database;
   const inbox = createInbox({ store: postgres(pool, { schema }), consumer: "accounting" });
   const { outcome } = await inbox.process(
-    { producer: "payments", id: "e1", payload: payment("e1") },
+    { producer: "shop", id: "e1", payload: payment("e1") },
     () => sql`update account set balance = balance + 5 where id = 'a'`,
   );
   assert.equal(outcome, "applied");
@@ -103,7 +111,7 @@ test("docs/sources/dead-letters.md: what is in a Kafka topic for dead letters is
     .replace("process.env.TOPIC!", "process.env.TOPIC!, process.env.DEAD_TOPIC!")
     .replace(`"${confluentPackage}"`, JSON.stringify(confluentRequire.resolve(confluentPackage)))
     .replace('groupId: "accounting"', `groupId: ${JSON.stringify(main.groupId)}`);
-  const env = { KAFKA_BROKERS: main.brokers.join(","), TOPIC: main.topic, DEAD_TOPIC: dead.topic };
+  const env = { KAFKA_BROKER: main.brokers.join(","), TOPIC: main.topic, DEAD_TOPIC: dead.topic };
   const printed = await runExample(t, database, "kafka", stoppedAfter(3, example), env);
   assert.equal(printed, "applied duplicate duplicate\n");
   await assertBothOnce(database);
@@ -138,7 +146,7 @@ test("docs/sources/dead-letters.md: the NATS program applies a dead letter that 
   if (facts === undefined) return;
   const database = await databaseWithE1(t);
   const store = postgres(database.pool, { schema: database.schema });
-  const e2 = { producer: "payments", id: "e2", payload: payment("e2") };
+  const e2 = { producer: "shop", id: "e2", payload: payment("e2") };
   const source = "payments";
   await createInbox({ store, consumer: "accounting" }).process(e2, () => quarantine("not yet"), { source });
   const admin = createAdmin({ store });
@@ -168,7 +176,7 @@ test("the programs of docs/sources/dead-letters.md compile in strict mode", asyn
     const file = join(directory, `program-${i}.mts`);
     const imported = example
       .replace('"transactional-inbox"', JSON.stringify(join(source, "index.ts")))
-      .replace(/"transactional-inbox\/(\w+)"/, (_, name) => JSON.stringify(join(source, `${name}.ts`)));
+      .replace(/"transactional-inbox\/(\w+)"/g, (_, name) => JSON.stringify(join(source, `${name}.ts`)));
     writeFileSync(file, imported);
     return file;
   });

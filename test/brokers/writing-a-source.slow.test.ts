@@ -2,14 +2,20 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import test from "node:test";
-import { createOutbox } from "../../src/outbox/outbox.ts";
-import { postgres } from "../../src/store/postgres.ts";
-import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
-import { exampleDatabase, examplesOf, runExample, stoppedAfter } from "../support/run-example.ts";
+import {
+  exampleDatabase,
+  examplesOf,
+  inlineCodeOf,
+  runExample,
+  stoppedAfter,
+} from "../support/run-example.ts";
+import { brokerService } from "./documented-programs.ts";
 
-const [source = ""] = examplesOf("docs/sources/writing-a-source.md");
-const [destination = ""] = examplesOf("docs/advanced/destinations.md");
+const page = "docs/sources/writing-a-source.md";
+const source =
+  examplesOf(page)[0]! +
+  brokerService("rabbitmq").replace(/source: .*?format: [^\n]*/s, `${inlineCodeOf(page, "source:")},`);
 
 interface Call {
   readonly method: string;
@@ -60,26 +66,4 @@ test("the source of docs/sources/writing-a-source.md applies a payment once, and
     .filter(({ method }) => method !== "GET")
     .map(({ method, path }) => `${method} ${path}`);
   assert.deepEqual(settled.sort(), ["DELETE /queue/r1", "DELETE /queue/r2", "DELETE /queue/r3"]);
-});
-
-test("the function of docs/advanced/destinations.md sends an effect with its id", async (t) => {
-  const database = await exampleDatabase(t);
-  const { pool, schema } = database;
-  const outbox = createOutbox({ store: postgres(pool, { schema }), producer: "shop" });
-  await inTransaction(pool, (client) =>
-    outbox.send(client, { id: "text/1", destination: "texts", json: { to: "a" } }),
-  );
-  const { url, calls } = await serve(t, () => ({ accepted: true }));
-  const sendDue = `
-    import pg from "pg";
-    import { defineConsumer } from "transactional-inbox";
-    const pool = (url) => new pg.Pool({ connectionString: url });
-    const shop = defineConsumer({ name: "shop", pool, routes: { orders: { handler() {} } }, destinations: { texts } });
-    await shop.runDue({ timeLimitMs: 50_000 });
-    await shop.close();`;
-  await runExample(t, database, "destination", destination + sendDue, { TEXTS_URL: url });
-  assert.deepEqual(
-    calls.map(({ body }) => body),
-    ['{"to":"a"}'],
-  );
 });

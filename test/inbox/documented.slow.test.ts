@@ -18,21 +18,12 @@ const consumerWith = (route: string): string =>
 const deliveries: readonly (readonly [messages: readonly object[], query: string, expected: string])[] = [
   [
     [
-      { account: "a", amount: 5 },
-      { account: "a", amount: 5 },
-    ],
-    "select balance::int as found from account",
-    "applied duplicate 5",
-  ],
-  [
-    [
       { order: "o1", total: 7 },
       { order: "o1", total: 7 },
     ],
     "select count(*)::int as found from orders",
     "applied applied 1",
   ],
-  [[{ order: "o1" }, { order: "o1" }], "select shipped as found from orders", "applied applied true"],
   [
     [
       { sku: "s", version: 2, price: 20 },

@@ -136,22 +136,22 @@ for (const kind of brokers) {
       ),
       /missing.*p-6/,
     );
-    await recipe(["operations/retention.md", "ticket 812"], { "order-17": "p-3" });
+    await recipe(["operations/erasing.md", "ticket 812"], { "order-17": "p-3" });
     assert.match(
-      await recipe(["operations/retention.md", "shop --dry-run"], { "order-17": "p-3" }),
+      await recipe(["operations/erasing.md", "shop --dry-run"], { "order-17": "p-3" }),
       /Nothing of p-3 is kept but its id/,
     );
     await run.stop();
     await recipe(["operations/retention.md", "retention retire"], { "kafka:payments-v1": source.name });
   });
 
-  test(`${name}: the archive of docs/operations/replay.md is replayed`, async (t) => {
+  test(`${name}: the archive of docs/lower-level.md is replayed`, async (t) => {
     const at = await service(t, kind);
     if (at === undefined) return;
     await at.queue.send([1, 2, 3, 4, 5].map((n) => paying(`p-${n}`, "a", n)));
     const archive = at.stopAtEnd(at.inboxOf("archive").acceptFrom(await at.queue.source()));
     await until(() => archive.stats().settled === 5);
-    assert.match(await at.recipe(["operations/replay.md", "--stored archive"]), /5 applied/);
+    assert.match(await at.recipe(["lower-level.md", "--stored archive"]), /5 applied/);
     assert.equal(await at.balance(), 15);
   });
 }

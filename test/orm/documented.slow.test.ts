@@ -5,8 +5,29 @@ import { exampleDatabase, examplesOf, runElsewhere, runExample } from "../suppor
 import { contractCode, installPrisma8 } from "./prisma-8-client.ts";
 import { generatePrismaClient } from "./prisma-client.ts";
 
-/** Puts the parts of a later example into the page's first program, in place of Prisma. */
-function completed(first: string, example: string): string {
+/** A consumer like that of docs/handlers.md, with the table of the examples in docs/advanced/drivers.md. */
+const first = `
+import { PrismaPg } from "@prisma/adapter-pg";
+import pg from "pg";
+import { defineConsumer } from "transactional-inbox";
+import { PrismaClient } from "./generated/prisma/client.js";
+
+export const shop = defineConsumer({
+  name: "shop",
+  pool: (url) => new pg.Pool({ connectionString: url }),
+  orm: (pool) => new PrismaClient({ adapter: new PrismaPg(pool) }),
+  routes: {
+    orders: {
+      async handler({ id }, { db }) {
+        await db.order.create({ data: { id } });
+      },
+    },
+  },
+});
+`;
+
+/** Puts the parts of an example into that program, in place of Prisma. */
+function completed(example: string): string {
   const [head, orm, body] = example.split(/^\/\/ in (?:defineConsumer|the handler):\n/m);
   const rest = first.replaceAll(/^import .*Prisma.*\n/gm, "");
   return head! + rest.replace(/orm: .*/, () => orm!).replace(/await db\..*/, () => body!);
@@ -21,16 +42,15 @@ const deliveredTwice = `
 
 test("the programs of docs/advanced/drivers.md compile under strict, and store an order once", async (t) => {
   const client = await generatePrismaClient();
-  const [first = "", , ...others] = examplesOf("docs/advanced/drivers.md");
-  const around = others.pop()!;
-  const examples = [first, ...others.map((example) => completed(first, example))];
+  const [, ...others] = examplesOf("docs/advanced/drivers.md");
+  const examples = [first, ...others.map((example) => completed(example))];
   assert.equal(examples.length, 7);
   const programsIn = (root: string) =>
     examples.map((text) => text.replace("./generated/prisma/client.js", root + client));
   const programs = programsIn("../");
   const wrong = programs.map((text) => text.replace("{ db }) {", "{ db }) {\n  db.nothing();"));
   // Only the wrong ones: `db` has the ORM's own type, not any.
-  const errors = compileErrors([around, ...programs, ...wrong]);
+  const errors = compileErrors([...programs, ...wrong]);
   assert.deepEqual(
     errors.map((text) => text.slice(0, 27)),
     wrong.map(() => "Property 'nothing' does not"),
@@ -53,9 +73,9 @@ test("the programs of docs/advanced/drivers.md compile under strict, and store a
 
 test("the program with Prisma 8 in docs/advanced/drivers.md compiles under strict, and stores an order once", async (t) => {
   const directory = await installPrisma8();
-  const [first = "", example = ""] = examplesOf("docs/advanced/drivers.md");
+  const [example = ""] = examplesOf("docs/advanced/drivers.md");
   const programIn = (schema: string): string =>
-    completed(first, example)
+    completed(example)
       .replace(/import \{ contract.*/, contractCode(schema))
       .replace(".public.", `.${schema}.`);
   const wrong = programIn("public").replace("create({ id })", "create({ id: 1 })");

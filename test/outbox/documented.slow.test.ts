@@ -1,10 +1,20 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
+import { exampleDatabase, examplesOf, inlineCodeOf, runExample } from "../support/run-example.ts";
 
 const [shop = ""] = examplesOf("docs/outbox.md");
-const [placeOrder = "", pay = "", reminders = ""] = examplesOf("docs/advanced/effects.md");
+const [placeOrder = "", reminders = ""] = examplesOf("docs/advanced/effects.md");
 const ledger = examplesOf("docs/advanced/destinations.md").find((text) => text.includes("inboxDestination"))!;
+
+const pay = `
+  import { effectIdOf, effectResults } from "transactional-inbox";
+  async function pay(shop, message) {
+    if ((await shop.route("orders").process(message)).outcome !== "duplicate") return "thank you";
+    const [destination, producer, tenant] = ["payments", shop.name, message.tenant];
+    const id = ${inlineCodeOf("docs/advanced/effects.md", "effectIdOf(")};
+    const [payment] = await ${inlineCodeOf("docs/advanced/effects.md", "effectResults(")};
+    return payment?.outcome === "sent" ? "paid: " + payment.result : "not paid yet";
+  }`;
 
 const sendDue = `await shop.runDue({ timeLimitMs: 50_000 });`;
 

@@ -2,8 +2,11 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { compileErrors } from "../support/compile-examples.ts";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
+import { brokerModule, withModule } from "../brokers/documented-programs.ts";
 
-const lambda = examplesOf("docs/sources/sqs.md")[1]! + examplesOf("docs/advanced/serverless.md")[0]!;
+const lambda =
+  withModule(examplesOf("docs/sources/sqs.md")[0]!, brokerModule("sqs")) +
+  examplesOf("docs/advanced/serverless.md")[0]!;
 
 test("the scheduled function of docs/advanced/serverless.md applies a message of sqsLambda that an operator has retried", async (t) => {
   const rest = `

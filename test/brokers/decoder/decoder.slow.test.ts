@@ -2,8 +2,6 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { runInThisContext } from "node:vm";
-import { transform } from "esbuild";
 import { createItemReader } from "../../../src/message/formats/read-items.ts";
 import { sqsLambda } from "../../../src/brokers/sqs/lambda.ts";
 import { createAdmin } from "../../../src/index.ts";
@@ -21,7 +19,6 @@ import { handlerPath, runCase } from "../../cli/run-case.ts";
 import { runInbox } from "../../cli/run-inbox.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";
 import { testIntake } from "../../support/intake.ts";
-import { examplesOf } from "../../support/run-example.ts";
 import { until } from "../../support/wait.ts";
 import { httpCase } from "../../webhooks/support.ts";
 import { payments, testRegistry } from "./registry.ts";
@@ -153,7 +150,7 @@ test("the receiver and Lambda have a message sent again while the registry is aw
   assert.deepEqual([await effects(), await quarantined()], [{ a: 1, b: 1 }, []]);
 });
 
-test("the repair of docs/sources/decoding.md applies a message whose schema was unknown, and its copy is a duplicate", async (t) => {
+test("a repair applies a message whose schema was unknown, and its copy is a duplicate", async (t) => {
   const registry = await testRegistry(t);
   const { send, inbox, store, effects } = await httpCase(t, { identity: registry.identity, verify: false });
   const admin = createAdmin({ store });
@@ -164,11 +161,13 @@ test("the repair of docs/sources/decoding.md applies a message whose schema was 
   assert.equal(entry?.code, "malformed");
 
   registry.state = "up";
-  const { code } = await transform(examplesOf("docs/sources/decoding.md").at(-1)!, { loader: "ts" });
-  const repair = runInThisContext(`async (admin, registry, entry) => { ${code} }`) as (
-    ...given: unknown[]
-  ) => Promise<void>;
-  await repair(admin, registry, entry.id);
+  const stored = (await admin.entry(entry.id))!.body!.payload!;
+  const payload = JSON.stringify(await registry.decode(Buffer.from(stored)));
+  await admin.repair(
+    entry.id,
+    { producer: "shop", id: "a", key: "alice", payload },
+    { by: "ann", why: "registered" },
+  );
   await inbox.work(recordEffect, { untilDrained: true }).finished;
   assert.deepEqual(await effects(), { a: 1 });
   assert.equal((await send({ body })).status, 204);

@@ -9,17 +9,12 @@ import {
   runExample,
   runProgram,
 } from "../../support/run-example.ts";
+import { brokerService, confluentService } from "../documented-programs.ts";
 import { assertCommitted, testTopic } from "./support.ts";
 
 const page = "docs/sources/kafka.md";
-const [process_ = ""] = examplesOf(page);
-
-// The page gives its two other programs as one changed line of the first.
-const kafkajs = `
-  import { Kafka } from "kafkajs";
-  import { kafkajs } from "transactional-inbox/kafka";
-  const brokers = process.env.KAFKA_BROKERS.split(",");
-  ${process_.replace(/import confluentKafka .*/, "").replace(/client: .*/, `${inlineCodeOf(page, "client:")},`)}`;
+const process_ = confluentService();
+const kafkajs = brokerService("kafka");
 const byOffset = `
   import { offsets } from "transactional-inbox";
   ${process_.replace(/format: .*/, `${inlineCodeOf(page, "protect:")},`).replace(/const service = .*/s, "")}`;
@@ -33,7 +28,7 @@ test("the process of docs/sources/kafka.md applies a payment once, as it says", 
     { id: "e1", key: "a", value },
     { id: "e1", key: "a", value },
   ]);
-  const env = { KAFKA_BROKERS: at.brokers.join(","), TOPIC: at.topic };
+  const env = { KAFKA_BROKER: at.brokers[0]!, TOPIC: at.topic };
   const example = process_
     .replace(`"${confluentPackage}"`, JSON.stringify(confluentRequire.resolve(confluentPackage)))
     .replace('groupId: "accounting"', `groupId: ${JSON.stringify(at.groupId)}`);
@@ -43,12 +38,12 @@ test("the process of docs/sources/kafka.md applies a payment once, as it says", 
   await assertCommitted(at, 2);
 });
 
-test("the source of docs/sources/kafka.md with kafkajs applies a record, and writes no error when it is stopped", async (t) => {
+test("the source of docs/brokers.md with kafkajs applies a record, and writes no error when it is stopped", async (t) => {
   const at = await testTopic(t);
   if (at === undefined) return;
   const database = await exampleDatabase(t);
   await at.publish([{ id: "e1", value }]);
-  const env = { KAFKA_BROKERS: at.brokers.join(","), TOPIC: at.topic };
+  const env = { KAFKA_BROKER: at.brokers[0]!, TOPIC: at.topic };
   const example = kafkajs.replace('groupId: "accounting"', `groupId: ${JSON.stringify(at.groupId)}`);
   const { stdout, stderr } = await runProgram(t, database, "kafka", stoppedAfter(1, example), env);
   // kafkajs writes its log to the same place.
@@ -72,7 +67,7 @@ test("the source of docs/sources/kafka.md for records without ids applies each r
     await service.stop();
     console.log(applied);
     await pool.end();`;
-  const env = { KAFKA_BROKERS: at.brokers.join(","), TOPIC: at.topic };
+  const env = { KAFKA_BROKER: at.brokers[0]!, TOPIC: at.topic };
   const as = (groupId: string): string =>
     byOffset
       .replace(`"${confluentPackage}"`, JSON.stringify(confluentRequire.resolve(confluentPackage)))

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { exampleDatabase, examplesOf, stoppedAfter, runExample } from "../../support/run-example.ts";
+import { isPublished } from "../../../src/nats.ts";
+import { exampleDatabase, stoppedAfter, runExample } from "../../support/run-example.ts";
+import { brokerService } from "../documented-programs.ts";
 import { service } from "../../support/services/service.ts";
 import { streamAt } from "./support.ts";
 
-const [process_ = "", publishing = ""] = examplesOf("docs/sources/nats.md");
+const process_ = brokerService("nats");
 const payment = JSON.stringify({ account: "a", amount: 5 });
 
 test("the process of docs/sources/nats.md applies a payment and keeps one without an id, as it says", async (t) => {
@@ -20,7 +22,6 @@ test("the process of docs/sources/nats.md applies a payment and keeps one withou
   assert.deepEqual(rows, [{ balance: 5 }]);
 });
 
-test("docs/sources/nats.md counts an answered duplicate as published", async (t) => {
-  const database = await exampleDatabase(t);
-  assert.equal(await runExample(t, database, "nats", `${publishing}\nconsole.log(done);`, {}), "true\n");
+test("docs/sources/nats.md counts an answered duplicate as published", () => {
+  assert.equal(isPublished({ stream: "ORDERS", seq: 3093156, duplicate: true }), true);
 });

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { exampleDatabase, examplesOf, stoppedAfter, runExample } from "../../support/run-example.ts";
+import { brokerService } from "../documented-programs.ts";
 import { testQueue } from "./support.ts";
 
-const [process_ = ""] = examplesOf("docs/sources/rabbitmq.md");
+const process_ = brokerService("rabbitmq");
 const payment = JSON.stringify({ account: "a", amount: 5 });
 
 test("the process of docs/sources/rabbitmq.md applies a payment once, as it says", async (t) => {
@@ -61,4 +62,8 @@ test("the topic exchange of docs/brokers.md chooses handlers by the routing key,
   );
   const { rows } = await database.pool.query("select balance::int as balance from account");
   assert.deepEqual(rows, [{ balance: 70 }]);
+  const ignored = await database.pool.query(
+    "select message_id from seen where handler_version = '(ignored)'",
+  );
+  assert.deepEqual(ignored.rows, [{ message_id: "created" }]);
 });

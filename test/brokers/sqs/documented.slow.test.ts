@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { exampleDatabase, examplesOf, runExample } from "../../support/run-example.ts";
+import { brokerModule, brokerService, withModule } from "../documented-programs.ts";
 import { testQueue } from "./support.ts";
 
-const [process_ = "", lambda = ""] = examplesOf("docs/sources/sqs.md");
+const process_ = brokerService("sqs");
+const lambda = withModule(examplesOf("docs/sources/sqs.md")[0]!, brokerModule("sqs"));
 const inSchema = (example: string, schema: string): string =>
   example.replace('name: "accounting",', `$& schema: ${JSON.stringify(schema)},`);
 const payment = JSON.stringify({ eventId: "e1", account: "a", amount: 5 });

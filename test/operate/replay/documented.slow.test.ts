@@ -11,12 +11,17 @@ import { onTestEnd } from "../../support/cleanup.ts";
 import { tenantDatabase } from "../../inbox/many-schemas/support.ts";
 import type { TestDatabase } from "../../support/postgres.ts";
 import { exampleDatabase, examplesOf, inlineCodeOf, runExample } from "../../support/run-example.ts";
+import { withModule } from "../../brokers/documented-programs.ts";
 import { postgres } from "../../../src/store/postgres.ts";
+import { accounting, fix } from "./documented-modules.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const page = "docs/operations/replay.md";
 const text = readFileSync(join(root, page), "utf8");
-const [accounting = "", fix = "", example = ""] = examplesOf(page);
+const view = accounting
+  .replace('"accounting"', '"accounting-view"')
+  .replace(/handler: .*/, "handler: ({ id }) => sql`insert into payment_view (id) values (${id})`,");
+const example = withModule(examplesOf(page)[0]!, view);
 
 const payments = [1, 2, 3, 4, 5].map((n) => ({ id: `p-${n}`, account: "a", amount: n }));
 const lines = payments.map((one) => `${JSON.stringify(one)}\n`).join("");
@@ -56,8 +61,8 @@ test("every command of docs/operations/replay.md does what the page says", async
   onTestEnd(t, () => process.chdir(back));
   const commands = [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)]
     .flatMap(([, block = ""]) => block.split("\n"))
-    // See test/operate/recipes for the archive, and test/history/commands for the history.
-    .filter((line) => line !== "" && !/--stored|--history/.test(line));
+    // See test/history/commands for the history.
+    .filter((line) => line !== "" && !line.includes("--history"));
   assert.equal(commands.length, 6);
   const outputs: string[] = [];
   for (const line of commands) {

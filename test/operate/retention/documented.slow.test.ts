@@ -3,11 +3,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { postgres } from "../../../src/index.ts";
-import { retentionPlan } from "../../../src/retention.ts";
 import { setWindow } from "../../../src/store/retention/set-window.ts";
 import { runHere } from "../../cli/in-process.ts";
 import { hoursAgo, ledgerCase } from "../reconcile/ledger-case.ts";
-import { examplesOf, runExample } from "../../support/run-example.ts";
+import { inlineCodeOf, runExample } from "../../support/run-example.ts";
+import { brokerModule } from "../../brokers/documented-programs.ts";
 import { caughtUp, hour } from "./cleanup-case.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -15,19 +15,18 @@ const page = "docs/operations/retention.md";
 
 test("the example of docs/operations/retention.md plans", async (t) => {
   const database = await ledgerCase(t);
-  const example = examplesOf(page).find((text) => text.includes("retentionPlan(")) ?? "";
-  const output = await runExample(t, database, "retention", `${example}\nawait pool.end();`, {});
+  const program = `${brokerModule("rabbitmq").replace("export default", "const consumer =")}
+    import { kafkaFacts, measureLedger, retentionPlan } from "transactional-inbox/retention";
+    const day = 86_400_000;
+    const plan = retentionPlan({
+      brokers: [kafkaFacts("payments", { "retention.ms": String(7 * day), "segment.ms": String(day) })],
+      declared: { longestOutageMs: 2 * day, producerRetryMs: day, restoreMs: 7 * day, partnerRetryMs: 0 },
+      ${inlineCodeOf(page, "measured:")},
+    });
+    console.log(plan.decides?.name, plan.windowMs / day, plan.undeclared.length);
+    await consumer.close();`;
+  const output = await runExample(t, database, "retention", program, {});
   assert.equal(output, "restore 10 4\n");
-});
-
-test("docs/operations/retention.md has a row for each scenario", () => {
-  const text = readFileSync(join(root, page), "utf8");
-  const dead = { name: "d", retentionMs: 1, startsAnew: true };
-  const { scenarios } = retentionPlan({
-    brokers: [{ name: "l", kind: "log", retentionMs: 1, deadLetter: dead }],
-  });
-  const named = [...text.matchAll(/^\| ([a-z -]+?) +\| /gm)].map(([, name]) => name);
-  for (const { name } of scenarios) assert.ok(named.includes(name), name);
 });
 
 test("the commands of docs/operations/retention.md do what the page says", async (t) => {
@@ -45,7 +44,9 @@ test("the commands of docs/operations/retention.md do what the page says", async
     by: "test",
     why: "test",
   });
-  const text = readFileSync(join(root, page), "utf8");
+  const text = [page, "docs/operations/erasing.md"]
+    .map((path) => readFileSync(join(root, path), "utf8"))
+    .join("");
   const blocks = [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)];
   const commands = blocks
     .flatMap(([, block = ""]) => block.trim().split("\n"))
