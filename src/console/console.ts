@@ -195,7 +195,7 @@ function consoleOf(
   const redaction = createRedaction({ redact, redactHeaders });
   const log = declared?.log ?? createLog(options.logger, store.sealer.seals);
   const ofAllVisits = {
-    store: hidingStore(store, redact),
+    store: hidingStore(store, redaction),
     admin,
     redaction,
     dryRun,
@@ -255,6 +255,8 @@ function failure(log: Log, error: unknown): Response {
 
 /** What someone asked for and cannot have is no failure of the console. */
 function asNotice(error: unknown): Page {
+  if (error instanceof InboxError && error.code === "payload-key-missing")
+    return notice(503, "This console lacks a payload key", error.message);
   if (error instanceof InboxError && !error.retryable)
     return notice(400, "This is not possible", error.message);
   throw error;

@@ -8,7 +8,7 @@ import { runHere } from "../cli/in-process.ts";
 import { runInbox } from "../cli/run-inbox.ts";
 import { desk } from "../console/desk.ts";
 import { onTestEnd } from "../support/cleanup.ts";
-import { examplesOf } from "../support/run-example.ts";
+import * as documented from "../operate/replay/documented-modules.ts";
 import { order, releases } from "./using.ts";
 
 const root = resolve(import.meta.dirname, "../..");
@@ -49,10 +49,13 @@ test("the commands of docs/operations/replay.md correct two hours and fill a vie
   await pool.query(
     "update inbox.inbox_history set handled_at = '2020-03-01T09:00Z'::timestamptz + message_id::int * interval '40 min'",
   );
-  const [module = "", fix = ""] = examplesOf(page);
   const view =
     'export default ({ id }, { tx }) => tx.query("insert into booking (entry) values ($1)", [id]);';
-  const inbox = project(t, url, { "accounting.ts": module, "fix.ts": fix, "view.ts": view });
+  const inbox = project(t, url, {
+    "accounting.ts": documented.accounting,
+    "fix.ts": documented.fix,
+    "view.ts": view,
+  });
   const [correct = "", rebuild = ""] = commandsOf(page, "--history").map((line) =>
     line.replaceAll("2030", "2020"),
   );
@@ -60,6 +63,14 @@ test("the commands of docs/operations/replay.md correct two hours and fill a vie
   assert.match(await inbox(correct), /0 applied/);
   assert.match(await inbox(`${correct} --type payed`), /no message of the type "payed"/);
   assert.deepEqual((await pool.query("select balance from account")).rows, [{ balance: 1 }]);
+  for (const flag of ["--since", "--from"]) {
+    assert.match(await inbox(`${rebuild} --dry-run ${flag} 2001-01-01`), /from 2001-01-01/);
+    assert.match(
+      await inbox(`inbox replay plan --of a --stored c ${flag} 2001-01-01`, 2),
+      /--kafka or --history/,
+    );
+  }
+  assert.match(await inbox(`${rebuild} --since 2001-01-01 --from 2002-01-01`, 2), /cannot be used with/);
   await inbox(rebuild);
   assert.deepEqual(await bookings(), ["1", "2", "3", "4", "5"]);
   assert.match(await inbox(`${rebuild} --stored archive`, 2), /Say where the messages come from/);
@@ -180,17 +191,36 @@ test("a correction by version takes only what that version has applied, and repo
   assert.match(await inbox(`${correct} --applied-by 3`), /Not in the source: 1 message /);
 });
 
-test("the commands of docs/operations/history.md apply what was ignored, as a decision", async (t) => {
-  const page = "docs/operations/history.md";
+test("history apply applies what was ignored, as a decision", async (t) => {
   const { open, pool, url } = await releases(t);
   await pool.query("create table payment (event text)");
   const before = open({ stripe: { history: "30d", ignore: () => true, handler() {} } });
   for (const id of ["1", "2", "3"])
     await before.route("stripe").process(order(id, { type: "charge.dispute.created" }));
   await before.route("stripe").process(order("4", { type: "ping" }));
-  const module = examplesOf(page)[0]!.replace("charge.succeeded", "charge.dispute.created");
+  const module = `
+import pg from "pg";
+import { byType, defineConsumer, sql } from "transactional-inbox";
+import { stripe } from "transactional-inbox/senders";
+
+export default defineConsumer({
+  name: "shop",
+  pool: (url) => new pg.Pool({ connectionString: url }),
+  routes: {
+    stripe: {
+      webhook: stripe({ secret: process.env.STRIPE_SECRET! }),
+      history: "30d",
+      handler: byType({ "charge.dispute.created": ({ id }) => sql\`insert into payment (event) values (\${id})\` }, { others: "ignore" }),
+    },
+  },
+});
+`;
   const inbox = project(t, url, { "shop.ts": module });
-  const [dryRun = "", apply = ""] = commandsOf(page, "history apply");
+  const command = "inbox history apply --module shop.ts --route stripe --type charge.dispute.created";
+  const [dryRun, apply] = [
+    `${command} --dry-run`,
+    `${command} --at-most 3 --why "disputes have a handler now"`,
+  ];
   assert.equal(await inbox(dryRun), "3 ignored messages would run.\n");
   assert.match(await inbox(dryRun.replace("dispute", "dispuet")), /no message of the type.*"ping"/);
   assert.match(await inbox(apply.replace("--at-most 3", "--at-most 2"), 2), /more than --at-most 2/);
