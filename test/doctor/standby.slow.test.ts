@@ -27,3 +27,24 @@ test("another replica's success ends the failing of that route only, until new m
   for (const id of ["a", "b"]) await standby.route("orders").process(message(id));
   await until(failing, (names) => names === "orders,refunds");
 });
+
+test("a standby that gets only the retries of several bad messages does not say that it is failing", async (t) => {
+  const { options, closing, admin, logged, pool } = await shop(t);
+  const replica = (delayMs: number) =>
+    closing(defineConsumer({ ...options, retry: { delayMs }, routes: { orders: { handler } } }));
+  const [active, standby] = [replica(60_000), replica(10)];
+  for (const id of "abcdef") {
+    await standby.route("orders").accept(message(id));
+    await active.route("orders").process(message(`good before ${id}`));
+    await active.runDue({ timeLimitMs: 60_000 });
+    await active.route("orders").process(message(`good after ${id}`));
+  }
+  // This writes its counts.
+  await active.runDue({ timeLimitMs: 60_000 });
+  await standby.start(quietly);
+  await pool.query("update inbox.waiting set due_at = now()");
+  await until(async () => (await admin.countQuarantine()) === 6);
+  await until(async () => (await pool.query("select from inbox.worker where failures >= 24")).rowCount);
+  assert.equal((await admin.consumers())[0]!.state, "running");
+  assert.doesNotMatch(logged.join("\n"), /is failing/);
+});

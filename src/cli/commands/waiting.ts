@@ -44,8 +44,8 @@ a decision. The retry counts as an attempt. Items behind another message keep
 waiting. An effect's delayMs is cut short only if you pass that effect's id. A
 handler that returned retryIn runs now, and may ask for another delay.
 
-With --destination, --retry-now also ends a pause caused by the destination's
-failures. A manual pause ends only with "inbox resume".
+With --destination, --retry-now also ends the backoff after the destination's
+failures. A pause ends only with "inbox resume".
 
 Examples:
   $ inbox waiting --consumer accounting

@@ -11,6 +11,7 @@ import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Processed } from "../outcome.ts";
 import { printedCommand } from "../../message/printed-command.ts";
+import { countOthers } from "./health-of-others.ts";
 import { reportIfIgnored } from "./report-ignored.ts";
 
 type Announced = Pick<Processed, "outcome" | "error" | "waitsFor">;
@@ -64,7 +65,7 @@ export function announce(context: LaneContext, item: Item | undefined, announced
     if (item !== undefined) context.breakers.applied(item);
     succeeded(context, message, outcome);
   } else if (outcome === "duplicate" || outcome === "superseded") logSkipped(context, message, outcome);
-  else if (hasFailed) logFailure(context, message, outcome, error);
+  else if (hasFailed) logFailure(context, item, outcome, error);
   else if (item?.position !== undefined && codeOf(error) === "log-lost") logTaken(context, item.position.log);
   // A copy of a message that waits or is in quarantine says nothing.
   else if (context.onlyStores === true && announced.waitsFor === "worker")
@@ -118,10 +119,11 @@ function logTaken(context: LaneContext, log: string): void {
 
 function logFailure(
   context: LaneContext,
-  message: Message | undefined,
+  item: Item | undefined,
   outcome: Processed["outcome"],
   error: Error,
 ): void {
+  const [message, pending] = [item?.message, item?.pending];
   const { log, route } = context.settings;
   const consumer = `Consumer ${showValue(context.name.consumer)}`;
   const which = message === undefined ? "a message without an id" : `message ${showValue(message.id, 200)}`;
@@ -140,11 +142,14 @@ function logFailure(
     const command = printedCommand(context.store.schema, "quarantine list --groups", { route: route?.name });
     log.repeated("error", kind, `${line}${inRoute(context)}. See: ${command}`);
   }
+  const isRetry = pending !== undefined && pending.attempts > 0;
   // A conflict is a second message with the id of one that may be applied.
-  if (context.recent.failed(outcome === "conflict" ? undefined : message, error))
-    log.error(
-      `${consumer} is failing: nearly every recent message fails or goes to quarantine. Last error: ${text}${inRoute(context)}`,
-    );
+  if (!context.recent.failed(outcome === "conflict" ? undefined : message, error, isRetry)) return;
+  const alarm = `${consumer} is failing: nearly every recent message fails or goes to quarantine. Last error: ${text}${inRoute(context)}`;
+  if (pending === undefined || !context.recent.dependsOnOthers()) return log.error(alarm);
+  void countOthers(context).then(() => {
+    if (context.recent.failing() !== undefined) log.error(alarm);
+  });
 }
 
 // The inbox's own errors contain the text of their cause.
