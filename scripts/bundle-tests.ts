@@ -4,6 +4,7 @@ import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
 import { forNode } from "./bundle.ts";
+import { isSlow } from "./chosen-tests.ts";
 
 const root = resolve(import.meta.dirname, "..");
 const directory = join(root, ".cache", "tests");
@@ -36,9 +37,12 @@ export async function bundleTests(groups: readonly (readonly string[])[]): Promi
   const programs = groups.map((group, i) => {
     const program = join(own, `group-${i}.mjs`);
     const imports = group.map((path) => `() => import("./${path.replace(/\.ts$/, ".mjs")}"),\n`);
+    // A slow test may wait for a broker's restart or for thousands of messages, and CI's machine is busy.
+    const waitsLong = process.env["CI"] === "true" || group.some(isSlow);
     const lines = [
       ...(measuresCoverage ? ['import "tsx";'] : []),
       'import { runTestFiles } from "./scripts/test-process.mjs";',
+      ...(waitsLong ? [] : ['process.env.TEST_WAIT_SECONDS ||= "20";']),
       `runTestFiles([\n${imports.join("")}]);\n`,
     ];
     writeFileSync(program, lines.join("\n"));

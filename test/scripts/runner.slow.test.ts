@@ -16,7 +16,11 @@ interface RunnerResult {
 }
 
 /** Writes test files, and gives them to the runner. */
-async function runRunner(t: TestContext, files: Readonly<Record<string, string>>): Promise<RunnerResult> {
+async function runRunner(
+  t: TestContext,
+  files: Readonly<Record<string, string>>,
+  variables: NodeJS.ProcessEnv = {},
+): Promise<RunnerResult> {
   mkdirSync(join(root, ".cache"), { recursive: true });
   const directory = mkdtempSync(join(root, ".cache", "runner-"));
   t.after(() => rmSync(directory, { recursive: true }));
@@ -30,6 +34,7 @@ async function runRunner(t: TestContext, files: Readonly<Record<string, string>>
     NODE_TEST_CONTEXT: undefined,
     DATABASE_URL: await testUrl(),
     TEST_SEED: "42",
+    ...variables,
   };
   return await new Promise((done) => {
     execFile(
@@ -88,4 +93,14 @@ test("a long run shares processes, and still names each file with its time", asy
   assert.match(output, /^40 passed, 0 failed/m);
   const timed = [...output.matchAll(/^✔ \S+\/(file-\d+)\.test\.ts \(\d+\.\d s in a shared process\)$/gm)];
   assert.deepEqual(timed.map(([, name]) => name).sort(), names.sort());
+});
+
+test("only quick files outside CI get the short waits", async (t) => {
+  const expecting = (seconds: string): string =>
+    `test("waits", () => { if (process.env.TEST_WAIT_SECONDS !== "${seconds}") fail(); });`;
+  for (const CI of ["", "true"]) {
+    const files = { quick: expecting(CI ? "" : "20"), "long.slow": expecting("") };
+    const { code, output } = await runRunner(t, files, { CI, TEST_WAIT_SECONDS: "" });
+    assert.equal(code, 0, output);
+  }
 });

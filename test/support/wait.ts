@@ -1,11 +1,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-const patienceMs = 180_000;
+/** The runner sets 20 seconds for quick files outside CI. */
+const patienceMs = 1_000 * Number(process.env["TEST_WAIT_SECONDS"] || 180);
+if (!(patienceMs > 0))
+  throw new Error(`TEST_WAIT_SECONDS must be a number above 0, not ${process.env["TEST_WAIT_SECONDS"]}.`);
 
 /** Tells what is the case instead of what a test waits for, so that a failure on another machine shows its cause. */
 export type Seen = () => unknown;
 
-/** Asks until the answer holds, and returns it. Rejects after three minutes, with the last answer or with what `seen` tells. */
+/** Asks until the answer holds, and returns it. Rejects after `patienceMs`, with the last answer or with what `seen` tells. */
 export async function until<T>(
   ask: () => Promise<T> | T,
   holds: (answer: T) => boolean = Boolean,
@@ -21,7 +24,7 @@ export async function until<T>(
   }
 }
 
-/** Settles as `what` does. Rejects after three minutes, with the name of what was waited for and what `seen` tells. */
+/** Settles as `what` does. Rejects after `patienceMs`, with the name of what was waited for and what `seen` tells. */
 export async function inTime<T>(waitedFor: string, what: Promise<T>, seen?: Seen): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<undefined>((resolve) => (timer = setTimeout(resolve, patienceMs, undefined)));

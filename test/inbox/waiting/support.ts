@@ -55,7 +55,7 @@ export async function effectsInOrder(pool: pg.Pool): Promise<string[]> {
   return rows.map(({ id }) => id);
 }
 
-/** Resolves when the query's first column is true; rejects after three minutes with what lies in pending and in quarantine. */
+/** Resolves when the query's first column is true; rejects as `until` does, with what lies in pending and in quarantine. */
 export async function until(pool: pg.Pool, query: string): Promise<void> {
   const rowsOf = async (text: string): Promise<unknown> =>
     pool.query(text).then(({ rows }) => rows as unknown, String);
