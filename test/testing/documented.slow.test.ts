@@ -7,10 +7,8 @@ import { runInbox } from "../cli/run-inbox.ts";
 import { compileErrors } from "../support/compile-examples.ts";
 import { testDatabase, testUrl } from "../support/postgres.ts";
 import { examplesOf, runExample } from "../support/run-example.ts";
-import { brokerModule } from "../brokers/documented-programs.ts";
 
-const consumer = brokerModule("rabbitmq").replace("export default", "const consumer =");
-const [kit = "", tests = ""] = examplesOf("docs/testing.md");
+const [consumer = "", kit = "", tests = ""] = examplesOf("docs/testing.md");
 /** For the command, the page asks for the consumer as a default export, and `prepare`. */
 const module = `${consumer}
 export default consumer;
@@ -51,7 +49,7 @@ test("inbox certify certifies the handler of docs/testing.md, and prints an obje
   const [file, messages] = [join(directory, "consumer.ts"), join(directory, "sample.ndjson")];
   writeFileSync(
     file,
-    module.replace(/from "(pg|zod|amqplib)"/g, (_, name: string) => `from "${import.meta.resolve(name)}"`),
+    module.replace(/from "(pg|zod)"/g, (_, name: string) => `from "${import.meta.resolve(name)}"`),
   );
   writeFileSync(messages, [5, 7].map((amount) => `{"account":"a","amount":${amount}}\n`).join(""));
   const env = { DATABASE_URL: await testUrl() };
