@@ -118,7 +118,7 @@ export interface Events {
   };
   /** The results are committed. Another relay had taken over `gone` of the effects. */
   readonly "relay-settled": { readonly destination: string; readonly size: number; readonly gone: number };
-  /** A destination, or one of its recipients, does not answer and is paused for `forMs`, or is back. */
+  /** A destination, or one of its recipients, does not answer, so the relay backs off for `forMs`. Or it is back. */
   readonly "relay-destination": {
     readonly destination: string;
     readonly recipient: string | undefined;

@@ -62,7 +62,7 @@ test("the commands of the core pages pause, cancel, find, correct, apply and era
     assert.ok(lines.length > 0, start);
     let output = "";
     for (const line of lines) {
-      const now = line.replace("--from 2030", "--from 2020").replace("--until 2030", "--until 2100");
+      const now = line.replace("--since 2030", "--since 2020").replace("--until 2030", "--until 2100");
       const args = [...now.matchAll(/"([^"]*)"|(\S+)/g)].map(([, quoted, word]) => quoted ?? word!);
       const { code, stdout, stderr } = await runHere(args, { env: { DATABASE_URL: databaseUrl.href } });
       assert.equal(code, 0, `${line}\n${stdout}${stderr}`);
