@@ -31,6 +31,7 @@ interface Row {
 const policies = new Map([30_000, undefined].map((ms) => [ms, retryPolicies({ maxDelayMs: ms }, limits)]));
 const storeAfterMs = 3_000;
 const callEveryMs = 60_000;
+const askedMs = 20_000;
 const probeMs = 1_000;
 const positions = [0n, 1n, 2n, 3n, 4n];
 const codes = {
@@ -40,8 +41,7 @@ const codes = {
   asked: "handler-deferred",
 };
 
-export const isAffected = ({ fails, types }: History, webhook: number): boolean =>
-  fails === "all" || fails === webhook || fails === types[webhook];
+export const isAffected = ({ fails }: History, webhook: number): boolean => fails[webhook] === "x";
 
 export class Model {
   readonly #rule: Rule;
@@ -50,6 +50,7 @@ export class Model {
   readonly #seen: Seen[] = [];
   readonly #rows: (Row | undefined)[] = [];
   readonly #failedInARow = new Set<number>();
+  readonly #haveRun = new Set<number>();
   #proofs: Proofs = new Map();
   #now = 0;
   #arrived = 0;
@@ -114,8 +115,11 @@ export class Model {
 
   /** Runs the handler, and returns why it has failed. Requests that wait too long for the key meanwhile are stored. */
   #run(webhook: number, as: "request" | "stored" | "trial"): Cause | undefined {
-    const { cause, failsAfterMs, event, afterRuns } = this.#history;
-    const fails = !this.#isOver && isAffected(this.#history, webhook);
+    const { failsAfterMs, event, afterRuns } = this.#history;
+    const isGlitch = this.#history.fails[webhook] === "g" && !this.#haveRun.has(webhook);
+    this.#haveRun.add(webhook);
+    const cause = isGlitch ? this.#history.glitch : this.#history.cause;
+    const fails = isGlitch || (!this.#isOver && isAffected(this.#history, webhook));
     this.#now += fails ? failsAfterMs : 10;
     this.#storeArrivals(this.#now - storeAfterMs, as === "request" ? "held" : "untried");
     this.#see(fails ? "failed" : as === "trial" ? "rolled back" : "applied", webhook);
@@ -131,21 +135,29 @@ export class Model {
     }
     if (!fails) return undefined;
     if (cause === "outage") return "outside";
-    return cause === "broken release" && this.#failedInARow.size >= 2 ? "broken" : "own";
+    if (cause === "delay") return "asked";
+    return cause !== "bug" && this.#failedInARow.size >= 2 ? "broken" : "own";
+  }
+
+  #isRefused(webhook: number): boolean {
+    return this.#history.cause === "refusal" && isAffected(this.#history, webhook);
   }
 
   #receive(webhook: number): void {
     const { types, host } = this.#history;
     if (this.#rule.mustWait(this.#line(), types[webhook]!)) return this.#store(webhook, "untried");
-    const trouble = this.#run(webhook, "request");
-    if (trouble === undefined) return;
+    const cause = this.#run(webhook, "request");
+    if (cause === undefined) return;
+    const trouble = this.#isRefused(webhook) ? "refused" : cause;
     // A worker may get the key before the failed request is stored.
     if (this.#rows.some((row) => row?.state === "held")) this.#work(webhook);
     const keepsCopy = host === "copies";
     const route = { keepFailed: !keepsCopy, keepsCopy, keepsAll: true, storeAfterMs };
     const kept = keepRule(route, { trouble, isServed: true, isWorking: host === "service" });
-    if (kept.as === "copy") this.#store(webhook, "untried-copy", copyWaitMs(trouble), true);
-    else this.#store(webhook, kept.holdsKey ? "blocking" : "failing");
+    const isCopy = kept.as === "copy";
+    const state =
+      cause === "asked" ? "unordered" : isCopy ? "untried-copy" : kept.holdsKey ? "blocking" : "failing";
+    this.#store(webhook, state, isCopy ? copyWaitMs(cause, askedMs, () => 0.5) : 0, isCopy);
     for (const row of this.#rows) if (row?.state === "held") row.state = "untried";
   }
 
@@ -184,7 +196,7 @@ export class Model {
     const isScheduled = this.#history.host === "schedule";
     const verdict = round.judge(webhook, step, {
       cause,
-      isRefused: false,
+      isRefused: this.#isRefused(Number(webhook.position)),
       isScheduled,
       deferrals: row.deferrals,
     });
@@ -202,7 +214,16 @@ export class Model {
     const jitter = () => 1 - Number(webhook.position) / 4;
     const wait = waitAfter(
       this.#retry,
-      { work, cause, attempts: row.attempts, elapsedMs: this.#now, deferrals, isOvertaken, limits: verdict },
+      {
+        work,
+        cause,
+        askedMs,
+        attempts: row.attempts,
+        elapsedMs: this.#now,
+        deferrals,
+        isOvertaken,
+        limits: verdict,
+      },
       jitter,
     );
     if (wait === "quarantine") throw new Error("No history lasts for three days.");

@@ -1,5 +1,5 @@
 // What must hold in every history. These functions see only what happened, and none of the rule's states.
-import { histories, type History } from "./histories.ts";
+import { isSimple, type History } from "./histories.ts";
 import { isAffected, Model, type Rule, type Seen } from "./model.ts";
 
 type Check = (history: History, seen: readonly Seen[]) => boolean;
@@ -25,15 +25,31 @@ export function overtakers(history: History, seen: readonly Seen[]): readonly nu
 
 /**
  * Whether an overtaker looked exactly like a good webhook behind bad events, which must not wait: it had never failed, and the failures before it
- * had used attempts, or concerned one event that a good webhook had overtaken already.
+ * had used attempts, or concerned events that a good webhook had overtaken already.
  */
 function lookedGood(history: History, seen: readonly Seen[], webhook: number): boolean {
   if (indexOf(seen, "failed", webhook) < Infinity) return false;
   const before = seen.slice(0, indexOf(seen, "applied", webhook));
   const failed = new Set(before.filter(({ what }) => what === "failed").map((one) => one.webhook));
   const hasOneWorked = before.some(({ what }) => what === "applied");
-  if (history.cause === "broken release") return failed.size === 1 || hasOneWorked;
-  return history.cause === "bug" || (failed.size === 1 && hasOneWorked);
+  if (history.cause === "outage") return hasOneWorked && (failed.size === 1 || !isSimple(history));
+  if (history.cause !== "broken release") return true;
+  return hasOneWorked || [...failed].filter((one) => isAffected(history, one)).length === 1;
+}
+
+/**
+ * Whether an overtaker looked exactly like a glitch. Either a glitch of its type had worked on trial while the cause lasted, or it had failed
+ * only once, and its type had worked behind two bad events.
+ */
+function lookedLikeGlitch({ types, fails }: History, seen: readonly Seen[], webhook: number): boolean {
+  const alike = upTo(webhook).filter((one) => types[one] === types[webhook]);
+  const worked = alike.filter((one) => indexOf(seen, "rolled back", one) < indexOf(seen, "cause ends"));
+  if (worked.some((one) => fails[one] === "g")) return true;
+  const failures = seen.filter((one) => one.what === "failed" && one.webhook === webhook).length;
+  return (
+    failures === 1 &&
+    worked.some((good) => alike.filter((one) => one < good && fails[one] === "x").length > 1)
+  );
 }
 
 export const promises = {
@@ -46,17 +62,21 @@ export const promises = {
   },
 
   "webhooks that wait for one cause keep their order": (history, seen) =>
+    history.cause === "delay" ||
     (history.host === "schedule" && history.failsAfterMs >= 1_000) ||
-    overtakers(history, seen).every((one) => lookedGood(history, seen, one)),
+    overtakers(history, seen).every(
+      (one) => lookedGood(history, seen, one) || lookedLikeGlitch(history, seen, one),
+    ),
 
-  "a good webhook waits for no timer, and for at most two runs of each bad one": (history, seen) =>
+  "a good webhook waits for no timer, and for a limited number of failed runs": (history, seen) =>
     upTo(history.types.length).every((webhook) => {
-      if (isAffected(history, webhook)) return true;
+      if (history.fails[webhook] !== "-") return true;
       const wait = seen.slice(indexOf(seen, "stored", webhook), indexOf(seen, "applied", webhook));
       const count = (what: Seen["what"]) => wait.filter((one) => one.what === what).length;
-      const bad = upTo(webhook).filter((one) => isAffected(history, one)).length;
+      const bad = upTo(webhook).filter((one) => history.fails[one] !== "-").length;
+      const runsOfEach = isSimple(history) ? 2 : 2 + count("rolled back");
       // The run during which it was stored may come on top, and a restart begins the count again.
-      return count("idle") === 0 && count("failed") <= 2 * bad * (1 + count("restart")) + 1;
+      return count("idle") === 0 && count("failed") <= runsOfEach * bad * (1 + count("restart")) + 1;
     }),
 
   "all are applied once, and a service continues within maxDelayMs": (history, seen) => {
@@ -70,17 +90,21 @@ export const promises = {
     if (history.host !== "service" || end === undefined) return true;
     // In an outage, no message waits for more than a minute.
     const maxDelayMs = history.maxDelayMs ?? (history.cause === "outage" ? 60_000 : 300_000);
+    // A glitch may come after the end.
+    const endAt = Math.max(end.at, seen.findLast(({ what }) => what === "failed")?.at ?? 0);
     return applied.every(
-      ({ webhook, at }) => at <= Math.max(end.at + maxDelayMs, webhook * history.gapMs) + 1_000,
+      ({ webhook, at }) => at <= Math.max(endAt + maxDelayMs, webhook * history.gapMs) + 1_000,
     );
   },
 
-  "a type that works is rolled back at most once in a process": (history, seen) => {
-    const types = new Set<string>();
+  "a process rolls back a webhook at most once, and after a simple fault a type": (history, seen) => {
+    const tried = new Set<string | number>();
     return seen.every(({ what, webhook }) => {
-      if (what === "restart") types.clear();
-      const type = history.types[webhook]!;
-      return what !== "rolled back" || (!types.has(type) && types.add(type));
+      const endsCall = what === "idle" && history.host === "schedule" && !isSimple(history);
+      if (what === "restart" || endsCall) tried.clear();
+      if (what !== "rolled back") return true;
+      const one = isSimple(history) ? history.types[webhook]! : webhook;
+      return !tried.has(one) && tried.add(one);
     });
   },
 } satisfies Record<string, Check>;
@@ -88,10 +112,10 @@ export const promises = {
 /** Plays histories until one breaks one of these promises, and describes it. */
 export function firstBreak(
   rule: Rule,
-  lengths: readonly number[],
+  histories: Iterable<History>,
   checks: Record<string, Check> = promises,
 ): string | undefined {
-  for (const history of histories(lengths)) {
+  for (const history of histories) {
     const seen = new Model(rule, history).play();
     for (const name in checks)
       if (!checks[name]!(history, seen))

@@ -4,12 +4,21 @@ import { test } from "node:test";
 import { build } from "esbuild";
 import { mustWait } from "../../../src/inbox/stored-webhooks/order-rule.ts";
 import { Round } from "../../../src/inbox/stored-webhooks/round.ts";
+import { histories } from "./histories.ts";
 import type { Rule } from "./model.ts";
 import { firstBreak, promises } from "./promises.ts";
 
-test("every history of four or five webhooks keeps every promise", () => {
-  assert.equal(firstBreak({ Round, mustWait }, [4, 5]), undefined);
+test("every history of up to three webhooks keeps every promise", () => {
+  assert.equal(firstBreak({ Round, mustWait }, histories([1, 2, 3])), undefined);
 });
+
+for (const [length, oneIn] of [
+  [4, 23],
+  [5, 401],
+] as const)
+  test(`with ${length} webhooks, all simple faults and one in ${oneIn} other histories keep every promise`, () => {
+    assert.equal(firstBreak({ Round, mustWait }, histories([length], oneIn)), undefined);
+  });
 
 /** For each promise, a piece of the rule and a wrong replacement. */
 const faults: Record<keyof typeof promises, readonly [right: string, wrong: string]> = {
@@ -21,7 +30,7 @@ const faults: Record<keyof typeof promises, readonly [right: string, wrong: stri
     "hasFailed(webhook) ? hasFailed(one)",
     "false ? hasFailed(one)",
   ],
-  "a good webhook waits for no timer, and for at most two runs of each bad one": [
+  "a good webhook waits for no timer, and for a limited number of failed runs": [
     "this.#failed.add(position);",
     "",
   ],
@@ -29,7 +38,7 @@ const faults: Record<keyof typeof promises, readonly [right: string, wrong: stri
     "this.#recovered ??= webhook.position;",
     ";",
   ],
-  "a type that works is rolled back at most once in a process": [
+  "a process rolls back a webhook at most once, and after a simple fault a type": [
     'one.state === "overtaken" && one.type !== type',
     "false",
   ],
@@ -52,5 +61,5 @@ async function ruleWith(right: string, wrong: string): Promise<Rule> {
 for (const [name, check] of Object.entries(promises))
   test(`a planted fault breaks the promise that ${name}`, async () => {
     const rule = await ruleWith(...faults[name as keyof typeof promises]);
-    assert.notEqual(firstBreak(rule, [2, 3, 4], { check }), undefined);
+    assert.notEqual(firstBreak(rule, histories([2, 3, 4], 23), { check }), undefined);
   });
