@@ -164,3 +164,27 @@ test("if every second event fails, the good ones need two trials in all, and a g
   await retryNow();
   assert.deepEqual(await booked(11), [...entries(101, 106), ...entries(1, 5)]);
 });
+
+for (const [name, trouble] of Object.entries({ "a bug": fail, "an outage": down }))
+  for (const type of ["push", "comment"])
+    test(`comments that fail once need one trial in all, behind a ${type} that fails through ${name}`, async (t) => {
+      const { replica, state, booked, isIdle } = await vendorShop(t, once, { retry: { delayMs: 60_000 } });
+      const runs: string[] = [];
+      state.trouble = (id) => {
+        const isGlitch = Number(id) % 2 === 0 && !runs.includes(id);
+        runs.push(id);
+        return id === "0" || isGlitch ? trouble() : undefined;
+      };
+      const one = replica();
+      await one.start();
+      await one.status(0, { type });
+      for (let n = 1; n <= 6; n++) {
+        await isIdle();
+        await one.status(n, { type: "comment" });
+        await booked(n);
+      }
+      assert.deepEqual(
+        ["2", "4", "6"].map((id) => runs.filter((run) => run === id).length),
+        [3, 2, 2],
+      );
+    });

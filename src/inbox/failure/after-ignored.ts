@@ -2,7 +2,7 @@ import { addNotes } from "../../message/create-message.ts";
 import { oneLine, withoutSecrets } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
 import type { Ignored } from "../handler.ts";
-import { isOnTrial, type Batch, type Item } from "../item.ts";
+import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { inRoute } from "../report/announce.ts";
 import { failedAlone } from "./failed-alone.ts";
@@ -16,7 +16,8 @@ export async function afterIgnored(
   const { settings, store, name, suspects } = context;
   suspects.clear([item]);
   // It has run ahead of a stored webhook that has failed, and that one may create the missing row.
-  if (isOnTrial(item)) return failedAlone(context, item, { thrown: new Error(reason), kind: "environment" });
+  if (item.pending?.run?.step.isAhead === true)
+    return failedAlone(context, item, { thrown: new Error(reason), kind: "environment" });
   item.ignoring = true;
   addNotes(item.message, { isDeclined: true });
   // The reason may quote a payload that is stored encrypted.
