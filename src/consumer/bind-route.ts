@@ -1,7 +1,7 @@
 import { bindBatch, bindHandler, refusalOf, type Binding } from "./bind-handler.ts";
 import { secretHeadersOf } from "../webhooks/http-options.ts";
 import { requestOf } from "../webhooks/keep/stored-request.ts";
-import { mayHaveBeenRequest, webhookSources } from "../inbox/failure/webhook-rules.ts";
+import { mayHaveBeenRequest, webhookSources } from "../inbox/stored-webhooks/webhook-rules.ts";
 import type { Handler } from "../inbox/handler.ts";
 import { storedName } from "../inbox/routing/source-names.ts";
 import { copiesWithin } from "../message/copy-name.ts";

@@ -1,5 +1,5 @@
 import { ignore, invalidOption } from "../errors.ts";
-import { webhooksOf } from "../inbox/calls/webhooks-in-hand.ts";
+import { webhooksOf } from "../inbox/stored-webhooks/webhooks-in-hand.ts";
 import { defaultHandlerTimeoutMs } from "../inbox/options.ts";
 import { RouteWatch } from "../inbox/report/route-watch.ts";
 import { createShare } from "../inbox/share.ts";

@@ -9,7 +9,7 @@ import { pastHandlers } from "../store/past-handlers.ts";
 import type { Store } from "../store/store.ts";
 import { within } from "../util/within.ts";
 import { roomOf, type RoomOfRoute } from "./calls/pool-room.ts";
-import { webhooksOf } from "./calls/webhooks-in-hand.ts";
+import { webhooksOf } from "./stored-webhooks/webhooks-in-hand.ts";
 import { routeIn } from "./routing/declared-route.ts";
 import { acceptInTransaction } from "./calls/accept-in-transaction.ts";
 import { createAcceptLanes } from "./worker/accept.ts";

@@ -5,7 +5,7 @@ import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Lane } from "../worker/lanes.ts";
 import { answer, settle } from "../settle.ts";
-import { attempt, type Trial } from "./attempt.ts";
+import { attempt, type AttemptPlan } from "./attempt.ts";
 import { KeyWait } from "./key-wait.ts";
 import { mayPutBack, putBack } from "./put-back.ts";
 
@@ -76,14 +76,14 @@ const withKeyOwners = (context: LaneContext, batch: Batch): Promise<readonly Bat
 function afterWait(
   context: LaneContext,
   batch: Batch,
-  trial: Trial & { readonly wait: KeyWait },
+  plan: AttemptPlan & { readonly wait: KeyWait },
 ): Promise<readonly Batch[]> {
-  const { lane, wait } = trial;
+  const { lane, wait } = plan;
   // A single lane promises the order of arrival, so it waits with the message until that has had its time.
   const isLent = mayPutBack(context, lane) || batch[0]!.keyMisses > 0;
   return wait.until(batch, isLent ? lane : undefined, async () => {
     const wanted = stillWanted(context, batch);
-    return wanted.length < batch.length ? [wanted] : attempt(context, batch, trial);
+    return wanted.length < batch.length ? [wanted] : attempt(context, batch, plan);
   });
 }
 

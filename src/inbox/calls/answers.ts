@@ -18,7 +18,7 @@ import { meetCopy } from "../../store/queue/webhook-copies.ts";
 import type { BuiltStatement } from "../../store/statement.ts";
 import type { Store } from "../../store/store.ts";
 import { listSchedules } from "../../store/workers/schedule.ts";
-import { placesOf } from "../claim/own-place.ts";
+import { placesOf } from "../stored-webhooks/own-place.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { checkReceiver } from "../protection.ts";
 import type { Rivals } from "../routing/rivals.ts";

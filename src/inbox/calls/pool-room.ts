@@ -2,7 +2,7 @@ import type { Store } from "../../store/store.ts";
 import { LastConnection } from "../attempt/last-connection.ts";
 import type { DeclaredRoute } from "../routing/declared-route.ts";
 import type { Share } from "../share.ts";
-import { webhooksOf } from "./webhooks-in-hand.ts";
+import { webhooksOf } from "../stored-webhooks/webhooks-in-hand.ts";
 
 /** The transactions of one route. */
 interface Use {

@@ -6,7 +6,7 @@ import type { LaneContext } from "../lane-context.ts";
 import { claimById } from "./claim-by-id.ts";
 import { claimByOffset } from "./claim-by-offset.ts";
 import { claimByVersion } from "./claim-by-version.ts";
-import { claimByIdOrCopy, withCopies } from "./claim-copies.ts";
+import { claimByIdOrCopy, withCopies } from "../stored-webhooks/claim-copies.ts";
 import { claimFromQueue } from "./claim-from-queue.ts";
 import { claimNothing } from "./claim-nothing.ts";
 import type { Known } from "./known.ts";

@@ -2,7 +2,7 @@ import { notesOf } from "../../message/create-message.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Stash } from "./stash.ts";
-import { isPassedInQuarantine } from "./webhook-rules.ts";
+import { isPassedInQuarantine } from "../stored-webhooks/webhook-rules.ts";
 
 /** Leaves a message in the waiting queue, together with the later messages of its key that were taken with it. */
 export function leave(context: LaneContext, item: Item): void {

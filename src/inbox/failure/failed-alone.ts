@@ -4,7 +4,7 @@ import { reasonOf } from "../../observe/reason.ts";
 import { forgetAppliedNow } from "../../store/ledger/claim.ts";
 import { judgeTimeout } from "../breaker/judge-timeout.ts";
 import { claimingById } from "../claim/claiming.ts";
-import { needsOwnPlace, takeOwnPlace } from "../claim/own-place.ts";
+import { needsOwnPlace, takeOwnPlace } from "../stored-webhooks/own-place.ts";
 import { settleKnown } from "../claim/settle-known.ts";
 import { asError, isStoreAway, type ErrorKind } from "./classify-error.ts";
 import { isQuarantine, isRetryIn } from "../handler.ts";

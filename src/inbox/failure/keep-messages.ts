@@ -11,7 +11,7 @@ import { putOff } from "./put-off.ts";
 import { quarantineDoubtful } from "./quarantine-doubtful.ts";
 import { quarantineItem } from "./quarantine-item.ts";
 import { waitInLane } from "./wait-in-lane.ts";
-import { orderAfter } from "./webhook-rules.ts";
+import { orderAfter } from "../stored-webhooks/webhook-rules.ts";
 import { spareIfAllFail } from "../breaker/spare.ts";
 
 /** What a worker keeps messages with. */

@@ -7,7 +7,7 @@ import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import { leave, leaveFollowers } from "./blocked-keys.ts";
 import { causeOf, isRefusal, type Failure } from "./failure-policy.ts";
-import { headersOf, isStoredWebhook, orderAfter } from "./webhook-rules.ts";
+import { headersOf, isStoredWebhook, orderAfter } from "../stored-webhooks/webhook-rules.ts";
 import { columnsOf, type StateColumns } from "../../store/queue/webhook-state.ts";
 import { storedError } from "./stored-error.ts";
 

@@ -9,7 +9,7 @@ import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import { leave, leaveFollowers, parksKey } from "./blocked-keys.ts";
 import { failUncounted } from "./not-at-fault.ts";
-import { headersOf } from "./webhook-rules.ts";
+import { headersOf } from "../stored-webhooks/webhook-rules.ts";
 import { storedError } from "./stored-error.ts";
 
 /** Why a message goes to quarantine. */

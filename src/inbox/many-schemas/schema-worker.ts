@@ -8,7 +8,7 @@ import { openSlots } from "../../store/queue/slots.ts";
 import { refuseRetired } from "../../store/replay/retire-consumer.ts";
 import { within } from "../../util/within.ts";
 import { notBegun } from "../run/acknowledgements.ts";
-import { isMovedWebhook } from "../failure/webhook-rules.ts";
+import { isMovedWebhook } from "../stored-webhooks/webhook-rules.ts";
 import { InFlight } from "../in-flight.ts";
 import type { Item } from "../item.ts";
 import { withProtection, type LaneContext } from "../lane-context.ts";

@@ -3,7 +3,7 @@ import { acceptRecords, type AcceptedRecord } from "../../store/logs/accept-reco
 import { accept, acceptHoldingKeys } from "../../store/queue/accept.ts";
 import { acceptUnapplied, type UnappliedMessage } from "../../store/queue/accept-unapplied.ts";
 import { answerKnown, judge, type Known } from "../claim/known.ts";
-import { needsOwnPlace, takeOwnPlace } from "../claim/own-place.ts";
+import { needsOwnPlace, takeOwnPlace } from "../stored-webhooks/own-place.ts";
 import { classifyError, isStoreAway } from "../failure/classify-error.ts";
 import { busy, failUncounted } from "../failure/not-at-fault.ts";
 import { storedMessage } from "../failure/put-off.ts";

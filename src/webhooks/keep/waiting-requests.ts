@@ -1,5 +1,5 @@
 import { hasCode, ignore, InboxError } from "../../errors.ts";
-import { mayHaveBeenRequest, webhookSources } from "../../inbox/failure/webhook-rules.ts";
+import { mayHaveBeenRequest, webhookSources } from "../../inbox/stored-webhooks/webhook-rules.ts";
 import type { MessageHandler } from "../../inbox/handler.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { OfService, Rivals } from "../../inbox/routing/rivals.ts";

@@ -4,10 +4,10 @@ import type { HeldCopy } from "../../store/queue/webhook-copies.ts";
 import type { ClaimTransaction, LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { claimById } from "./claim-by-id.ts";
-import type { Claimed, Claiming } from "./claiming.ts";
+import { claimById } from "../claim/claim-by-id.ts";
+import type { Claimed, Claiming } from "../claim/claiming.ts";
 import { needsOwnPlace, placesOf } from "./own-place.ts";
-import { findParked } from "./parked.ts";
+import { findParked } from "../claim/parked.ts";
 
 /**
  * Lets a message take the place of the copy that its failed delivery has left in the waiting queue. The transaction locks the copy, and

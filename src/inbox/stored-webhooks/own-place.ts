@@ -6,10 +6,10 @@ import { digestStem, identityDigest, siblingDigest } from "../../message/identit
 import type { Identity } from "../../message/message.ts";
 import { forgetAppliedNow } from "../../store/ledger/claim.ts";
 import { findPlaces } from "../../store/queue/webhook-copies.ts";
-import { isMovedWebhook } from "../failure/webhook-rules.ts";
+import { isMovedWebhook } from "./webhook-rules.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { hasSecondId } from "./second-id.ts";
+import { hasSecondId } from "../claim/second-id.ts";
 
 /** Whether an item is a new webhook whose id does not say that it is the same as another. */
 export const needsOwnPlace = (context: LaneContext, item: Item): boolean =>

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { WebhooksInHand } from "../../../src/inbox/calls/webhooks-in-hand.ts";
+import { WebhooksInHand } from "../../../src/inbox/stored-webhooks/webhooks-in-hand.ts";
 import type { Driver } from "../../../src/store/drivers/driver.ts";
 
 const driver = {} as Driver;
