@@ -39,6 +39,8 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   webhooks: [
     "consumer/bind-handler",
     "queue/wait-after",
+    "store/queue/reserved-place",
+    "store/queue/unapplied",
     "store/queue/webhook-state",
     "inbox",
     "message",

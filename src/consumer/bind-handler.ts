@@ -4,7 +4,8 @@ import { rollsBack, statementsOf, type HandlerContext, type MessageHandler } fro
 import { Refused } from "../inbox/failure/failure-policy.ts";
 import { slipIn } from "../inbox/handlers/dropped-work.ts";
 import { isNotTaken, notTakenResult } from "../inbox/handlers/ignoring.ts";
-import { addNotes, notesOf } from "../message/create-message.ts";
+import { notesOf } from "../message/create-message.ts";
+import { ensureRequestState, requestStateOf } from "../inbox/stored-webhooks/request-state.ts";
 import type { Message, Received } from "../message/message.ts";
 import { senderIn } from "../message/senders/sender.ts";
 import type { Log } from "../observe/log.ts";
@@ -60,7 +61,7 @@ export const refusalOf = (options: object | undefined, isWebhook: boolean): Bind
 
 /** Tells the bound handler of these messages about their request. */
 export function noteExchange(messages: readonly Received[], exchange: Exchange): void {
-  for (const message of messages) addNotes(message, { exchange });
+  for (const message of messages) ensureRequestState(message).exchange = exchange;
 }
 
 /**
@@ -80,7 +81,7 @@ export function bindHandler<Data, Context extends HandlerContext>(
       const isIgnored = notes !== before && notes?.ignored === true && notes.hasHandler !== true;
       return isIgnored && (value === undefined || isResponse(value)) ? notTakenResult() : result;
     };
-    const noted = before?.exchange as Exchange | undefined;
+    const noted = requestStateOf(message)?.exchange as Exchange | undefined;
     const exchange = noted?.handler === bound ? noted : undefined;
     const request = exchange?.request ?? binding.requestOf(message);
     // Not a copy, which would make the context's signal.

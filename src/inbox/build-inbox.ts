@@ -1,5 +1,5 @@
 import { checkNames, oneOf, type OptionNames } from "../options/known-options.ts";
-import { addNotes, notesOf } from "../message/create-message.ts";
+import { ensureRequestState, isWebhook } from "./stored-webhooks/request-state.ts";
 import { isRejected, type Message, type Received } from "../message/message.ts";
 import { onceNames } from "../queue/scheduled-call.ts";
 import { openWatch } from "../store/built-work.ts";
@@ -248,11 +248,11 @@ function makeInbox(
   }
 
   /** Before the caller goes on, because then it may end the pool. The upkeep may wait for a connection, so not everyone waits for its end. */
-  async function afterUpkeep(outcomes: Processed[], isWebhook: boolean): Promise<Processed[]> {
+  async function afterUpkeep(outcomes: Processed[], hasWebhook: boolean): Promise<Processed[]> {
     const called = upkeep.called(breakers);
     if (called === undefined) return outcomes;
     const hasWaited = outcomes.some(({ outcome, error }) => outcome === "busy" || isStoreAway(error));
-    await (isWebhook || hasWaited ? within(called, isWebhook ? upkeepMs : afterWaitMs) : called);
+    await (hasWebhook || hasWaited ? within(called, hasWebhook ? upkeepMs : afterWaitMs) : called);
     return outcomes;
   }
 
@@ -266,9 +266,9 @@ function makeInbox(
   async function acceptAll(list: Given | readonly Given[], callOptions?: CallOptions): Promise<Processed[]> {
     const all = listOf(list).map((message) => given(message, "accept"));
     const outcomes = await Promise.all(all.map((one) => accept(one, callOptions)));
-    const isWebhook = all.some((one) => !isRejected(one) && notesOf(one)?.webhook !== undefined);
-    if (isWebhook) all.forEach((one, i) => addNotes(one, { storing: outcomes[i] }));
-    return afterUpkeep(outcomes, isWebhook);
+    const hasWebhook = all.some(isWebhook);
+    if (hasWebhook) for (const [i, one] of all.entries()) ensureRequestState(one).storing = outcomes[i];
+    return afterUpkeep(outcomes, hasWebhook);
   }
 
   const inbox: Inbox = {

@@ -13,6 +13,7 @@ import { anyRecord } from "../store/logs/own-log.ts";
 import { noSource } from "./routing/source-names.ts";
 import type { InboxError } from "../errors.ts";
 import type { LineRun } from "./stored-webhooks/line-run.ts";
+import { requestStateOf, type RequestState, type WebhookLine } from "./stored-webhooks/request-state.ts";
 
 /** What the waiting queue knows about a message. */
 export interface FromPending {
@@ -56,6 +57,10 @@ export interface Item extends Claim {
   readonly scope: AsyncResource | undefined;
   /** Set if its caller waits only so long for it to begin. */
   readonly limit: BeginLimit | undefined;
+  /** Set if it came by HTTP. */
+  readonly request: RequestState | undefined;
+  /** The line of that request, if it is for the call that has made this item. */
+  readonly line: WebhookLine | undefined;
   /** Whether the message was handed over before. If that process died, the message may be the reason. */
   readonly redelivered: boolean;
   /** Whether no handler takes it. `undefined`: `ignoring` has not been asked yet. */
@@ -93,34 +98,39 @@ export interface ItemOrigin extends Pick<Item, "handler" | "onSettled"> {
 }
 
 /** Makes an item. `claim` is the message's identity, as the ledger stores it. */
-export const createItem = (message: Message, claim: Claim, origin: ItemOrigin): Item => ({
-  message,
-  digest: claim.digest,
-  tenant: claim.tenant,
-  producer: claim.producer,
-  id: claim.id,
-  fingerprint: claim.fingerprint,
-  sentAt: claim.sentAt,
-  origin: claim.origin,
-  handler: origin.handler,
-  source: origin.source ?? noSource,
-  delivery: origin.delivery,
-  pending: origin.pending,
-  position: offsetOf(origin),
-  owner: origin.delivery?.position?.record === anyRecord ? origin.delivery.position : undefined,
-  order: orderOf(message, offsetOf(origin)),
-  caller: origin.caller,
-  scope: origin.scope,
-  limit: origin.limit,
-  redelivered: origin.delivery?.redelivered ?? origin.suspect ?? false,
-  ignoring: undefined,
-  copy: undefined,
-  conflicts: 0,
-  keyMisses: 0,
-  deferrals: 0,
-  processed: undefined,
-  onSettled: origin.onSettled,
-});
+export function createItem(message: Message, claim: Claim, origin: ItemOrigin): Item {
+  const request = requestStateOf(message);
+  return {
+    message,
+    digest: claim.digest,
+    tenant: claim.tenant,
+    producer: claim.producer,
+    id: claim.id,
+    fingerprint: claim.fingerprint,
+    sentAt: claim.sentAt,
+    origin: claim.origin,
+    handler: origin.handler,
+    source: origin.source ?? noSource,
+    delivery: origin.delivery,
+    pending: origin.pending,
+    position: offsetOf(origin),
+    owner: origin.delivery?.position?.record === anyRecord ? origin.delivery.position : undefined,
+    order: orderOf(message, offsetOf(origin)),
+    caller: origin.caller,
+    scope: origin.scope,
+    limit: origin.limit,
+    request,
+    line: request?.line?.signal === origin.limit?.signal ? request?.line : undefined,
+    redelivered: origin.delivery?.redelivered ?? origin.suspect ?? false,
+    ignoring: undefined,
+    copy: undefined,
+    conflicts: 0,
+    keyMisses: 0,
+    deferrals: 0,
+    processed: undefined,
+    onSettled: origin.onSettled,
+  };
+}
 
 const offsetOf = ({ delivery }: ItemOrigin): RecordPosition | undefined =>
   delivery?.position?.record === anyRecord ? undefined : delivery?.position;

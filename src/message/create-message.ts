@@ -9,7 +9,6 @@ import type { Origin } from "./origin.ts";
 import { rejectMessage } from "./reject-message.ts";
 import { showValue } from "./show-value.ts";
 import { decodeUtf8, withoutByteOrderMark } from "./utf8.ts";
-import type { Unapplied } from "./unapplied.ts";
 
 /**
  * Checks the input and returns it as a message. Throws `no-identity`, `invalid-identity`, `identity-too-long`, or
@@ -131,26 +130,8 @@ export interface FormatNotes {
   readonly taken?: { readonly source: string | undefined } | undefined;
   /** Set if it comes from the history. */
   readonly history?: HistoryNotes | undefined;
-  /** The code with which its handler has failed, if its caller was told to deliver it again. */
-  readonly failedWith?: string | undefined;
-  /** Set for a webhook that is stored if its handler fails. A stop may end its stalled statement for that. */
-  readonly isInHand?: boolean | undefined;
-  /** Set for a webhook that is stored while its route gets more than it can apply. */
-  readonly isInPeak?: boolean | undefined;
-  /** How the last try to store a webhook has ended. */
-  readonly storing?: { readonly settle: string; readonly error?: unknown } | undefined;
-  /** Set when a receiver stores a webhook that was not applied. */
-  readonly unapplied?: Unapplied | undefined;
-  /** The request that waits for its outcome. See `Exchange`. */
-  readonly exchange?: object | undefined;
-  /** The request that brought a webhook, and the stored name of its receiver. See `StoredRequest` for `keepsOrder`. */
-  readonly webhook?:
-    | {
-        readonly request: Pick<Request, "method" | "url" | "headers">;
-        readonly source: string;
-        readonly keepsOrder: boolean;
-      }
-    | undefined;
+  /** Set if it came by HTTP. Read it with `requestStateOf`. */
+  readonly requestState?: object | undefined;
 }
 
 /** Adds notes to a message and to its copies from `withData` and `withKey`. */

@@ -39,16 +39,27 @@ export interface StoredRequest {
   readonly isReplayed: boolean;
 }
 
-/** The headers to store with a message. A webhook gets one more, whichever way it comes to be stored. */
-export function headersToStore(message: Message, source: string): Message["headers"] {
+/** The request that has brought a webhook. */
+export interface WebhookRequest {
+  readonly request: Pick<Request, "method" | "url" | "headers">;
+  /** The stored name of its receiver. */
+  readonly source: string;
+  /** See `StoredRequest`. */
+  readonly keepsOrder: boolean;
+}
+
+/** The headers to store with a webhook. It gets one more, whichever way it comes to be stored. */
+export function headersToStore(
+  message: Message,
+  { request, source, keepsOrder }: WebhookRequest,
+  isCopy: boolean | undefined,
+): Message["headers"] {
   const { headers } = message;
-  const { webhook, sentInOrder, unapplied } = notesOf(message) ?? {};
-  if (webhook?.source !== source) return headers;
-  const { request, keepsOrder } = webhook;
+  const sentInOrder = notesOf(message)?.sentInOrder;
   const dropped = [...request.headers].flatMap(([name, value]) =>
     headers[name] === value || name === requestHeader ? [] : [name],
   );
-  const more = JSON.stringify({ source, dropped, sentInOrder, keepsOrder, isCopy: unapplied?.isCopy });
+  const more = JSON.stringify({ source, dropped, sentInOrder, keepsOrder, isCopy });
   return { ...headers, [requestHeader]: `${request.method} ${request.url} ${more}` };
 }
 

@@ -3,8 +3,8 @@ import { isStoreAway } from "../inbox/failure/classify-error.ts";
 import type { Inbox } from "../inbox/inbox.ts";
 import type { Processed } from "../inbox/outcome.ts";
 import { requestsOf, type RouteRequests } from "../inbox/report/route-requests.ts";
-import { notesOf } from "../message/create-message.ts";
-import { isRejected, type Received } from "../message/message.ts";
+import { requestStateOf } from "../inbox/stored-webhooks/request-state.ts";
+import type { Received } from "../message/message.ts";
 import { schemes } from "../message/senders/older-names.ts";
 import { senderIn } from "../message/senders/sender.ts";
 import type { RefusalReason } from "../message/refusal-reason.ts";
@@ -67,7 +67,7 @@ export function countTurnedAway<Data>(
   const requests = requestsOf(inbox);
   const errors = messages.flatMap((one, i) => {
     const { settle, error } = outcomes[i]!;
-    const storing = isRejected(one) ? undefined : notesOf(one)?.storing;
+    const storing = requestStateOf(one)?.storing;
     return settle === "ack" || storing?.settle === "ack" ? [] : [error, storing?.error];
   });
   if (errors.length === 0) return requests?.took();

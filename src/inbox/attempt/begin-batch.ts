@@ -1,4 +1,3 @@
-import { notesOf } from "../../message/create-message.ts";
 import { publish } from "../../observe/events.ts";
 import type { BeginOptions, LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { areAllOver } from "../calls/begin-limit.ts";
@@ -59,7 +58,7 @@ export function beginBatch(
     workLockTimeoutMs,
     chain: lane?.chain,
     shared: way.shared,
-    hasWebhook: batch.some(({ message }) => notesOf(message)?.isInHand === true),
+    hasWebhook: batch.some(({ request }) => request?.isInHand === true),
     keys: turn?.locks,
     line: lineQuestion(context, batch),
     signal,

@@ -1,6 +1,5 @@
 import { InboxError } from "../../errors.ts";
 import type { TryLater } from "../failure/failure-policy.ts";
-import type { OpenRequest } from "../stored-webhooks/open-request.ts";
 
 /**
  * An option of `process` and `processBatch` for the inbox's own receivers, with a `BeginSignal`. When it fires, each message that is still
@@ -8,23 +7,12 @@ import type { OpenRequest } from "../stored-webhooks/open-request.ts";
  */
 export const beginUntil = Symbol("beginUntil");
 
-/** Set on that signal if the messages must not overtake stored webhooks with their keys. */
-export interface WebhookLine {
-  /** Whether they also wait for stored webhooks that have failed. */
-  readonly failedToo: boolean;
-  /** Called if one is stored. It must fire the signal. */
-  readonly giveWay: () => void;
-  /** Set for a request with one webhook, which is stored if it fails. */
-  readonly request?: OpenRequest | undefined;
-}
-
 /** `connecting`: a message waits for a connection. `connected`: that wait is over. `begun`: its handler runs. */
 export type BeginStage = "connecting" | "connected" | "begun";
 
 /** The part of an `AbortSignal` that a limit needs. */
 export interface BeginSignal {
   readonly aborted: boolean;
-  readonly line?: WebhookLine | undefined;
   /** Told how far the messages have come. */
   reached?(stage: BeginStage): void;
   addEventListener(type: "abort", listener: () => void): void;
@@ -46,7 +34,7 @@ export const notInTime = () =>
 
 /** Limits how long the messages of one call may begin: until its signal fires, its time is over, or the consumer is paused. */
 export class BeginLimit {
-  readonly #signal: BeginSignal | undefined;
+  readonly signal: BeginSignal | undefined;
   /** What answers each message that has no outcome yet. */
   readonly #answers = new Map<object, () => void>();
   readonly #running = new Set<object>();
@@ -61,12 +49,8 @@ export class BeginLimit {
 
   /** `waitMs` counts from its first message. */
   constructor(signal: BeginSignal | undefined, waitMs?: number) {
-    this.#signal = signal;
+    this.signal = signal;
     this.#waitMs = waitMs;
-  }
-
-  get line(): WebhookLine | undefined {
-    return this.#signal?.line;
   }
 
   /** Whether its time is over. */
@@ -76,7 +60,7 @@ export class BeginLimit {
 
   /** Whether no handler may begin any more. The caller may have its answer already. */
   get isOver(): boolean {
-    return this.isPaused || this.#isLate || this.#signal?.aborted === true;
+    return this.isPaused || this.#isLate || this.signal?.aborted === true;
   }
 
   /** Whether a pause has ended it. A later resume does not change that. */
@@ -101,7 +85,7 @@ export class BeginLimit {
 
   /** Calls `answer` if it ends while this message waits. */
   add(item: object, answer: () => void): void {
-    this.#signal?.addEventListener("abort", this.#giveUp);
+    this.signal?.addEventListener("abort", this.#giveUp);
     this.#answers.set(item, answer);
     if (this.#waitMs === undefined) return;
     this.#timer ??= setTimeout(() => {
@@ -115,7 +99,7 @@ export class BeginLimit {
   delete(item: object): void {
     this.#answers.delete(item);
     if (this.#answers.size > 0) return;
-    this.#signal?.removeEventListener("abort", this.#giveUp);
+    this.signal?.removeEventListener("abort", this.#giveUp);
     clearTimeout(this.#timer);
     this.#onEmpty?.();
   }
@@ -123,13 +107,12 @@ export class BeginLimit {
   /** Called before the handler of a transaction, unless `isOver`. */
   begins(item: object): void {
     this.#running.add(item);
-    this.line?.request?.begin();
     this.reached("begun");
   }
 
   /** See `BeginSignal`. */
   reached(stage: BeginStage): void {
-    this.#signal?.reached?.(stage);
+    this.signal?.reached?.(stage);
   }
 
   /** Whether the handler of this message has begun. */

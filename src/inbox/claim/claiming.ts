@@ -1,4 +1,3 @@
-import { notesOf } from "../../message/create-message.ts";
 import type { ClaimTransaction, LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Doubtful } from "../failure/quarantine-doubtful.ts";
 import type { Batch, Item } from "../item.ts";
@@ -55,7 +54,7 @@ export const claimingById = ({ settings }: LaneContext): Claiming =>
 
 /** The same without ids. A copy that stayed behind would be applied again later, and could undo a newer message. */
 const claimingNothing = ({ settings }: LaneContext, batch: Batch): Claiming =>
-  settings.route !== undefined && batch.some(({ message }) => notesOf(message)?.webhook !== undefined)
+  settings.route !== undefined && batch.some(({ request }) => request?.webhook !== undefined)
     ? withCopies(claimNothing(), true)
     : claimNothing();
 

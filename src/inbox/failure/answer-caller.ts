@@ -1,4 +1,3 @@
-import { addNotes } from "../../message/create-message.ts";
 import { waitAfter } from "../../queue/wait-after.ts";
 import { settle } from "../settle.ts";
 import { countFailure, noteUncounted } from "./count-failure.ts";
@@ -22,9 +21,8 @@ export const answerCaller: FailurePolicy = {
     const { retry } = context.settings;
     const { error } = failure;
     // If refusals have made the handler count as broken, that is no reason to answer 202.
-    addNotes(item.message, {
-      failedWith: (context.breakers.of(item.source).hasRefused ? thrown : failure).code,
-    });
+    if (item.request !== undefined)
+      item.request.failedWith = (context.breakers.of(item.source).hasRefused ? thrown : failure).code;
     const count = failure.counts ? await countFailure(context, item, failure) : undefined;
     if (count === undefined) await noteUncounted(context, item, failure);
     const { attempts = 0, elapsedMs = 0 } = count ?? {};

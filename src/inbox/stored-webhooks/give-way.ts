@@ -18,7 +18,7 @@ export class GivesWay extends Error {
   }
 }
 
-const asks = ({ limit, message }: Item): boolean => limit?.line !== undefined && message.key !== undefined;
+const asks = ({ line, message }: Item): boolean => line !== undefined && message.key !== undefined;
 
 /** What the claim of a batch asks about stored webhooks, if anything. */
 export function lineQuestion({ store, name, settings }: LaneContext, batch: Batch): LineQuestion | undefined {
@@ -41,10 +41,10 @@ export function checkLines(tx: LaneTransaction, batch: Batch, { open, behind }: 
   if (lines === undefined) return;
   const items = batch.filter(asks).filter((item, i) => {
     if (!open.includes(item) || behind.has(item)) return false;
-    const { copy, limit, message } = item;
+    const { copy, line, message } = item;
     const ahead = lines[i]!.filter(
       ({ position }) => copy === undefined || position < BigInt(copy.position),
-    ).filter(({ state }) => limit!.line!.failedToo || state === "untried");
+    ).filter(({ state }) => line!.failedToo || state === "untried");
     return mustWait(ahead, message.type ?? "");
   });
   if (items.length > 0) throw new GivesWay(items);
@@ -55,7 +55,7 @@ export function giveWay(context: LaneContext, open: Batch, { items }: GivesWay):
   for (const item of items) {
     if (item.pending?.run !== undefined) item.pending.run.worked();
     else {
-      item.limit!.line!.giveWay();
+      item.line!.giveWay();
       // Nothing has failed, so it is neither logged nor counted.
       answer(context, item, (item.processed = item.limit!.refusal));
     }

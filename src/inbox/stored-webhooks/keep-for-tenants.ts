@@ -1,7 +1,7 @@
 import { ignore } from "../../errors.ts";
-import { addNotes, notesOf } from "../../message/create-message.ts";
-import { isRejected, type Message, type Received } from "../../message/message.ts";
-import { detouredCopy } from "../../message/unapplied.ts";
+import { ensureRequestState } from "./request-state.ts";
+import type { Message } from "../../message/message.ts";
+import { detouredCopy } from "../../store/queue/unapplied.ts";
 import { tableLocks } from "../../store/locks.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
 import { inTime } from "../../store/many-schemas/in-time.ts";
@@ -14,9 +14,6 @@ import { asError, isStoreAway } from "../failure/classify-error.ts";
 import type { Inbox } from "../inbox.ts";
 import type { Processed } from "../outcome.ts";
 import type { CallOptions } from "../routing/call-options.ts";
-
-export const isWebhook = (one: Received): one is Message =>
-  !isRejected(one) && notesOf(one)?.webhook !== undefined;
 
 /** Long enough for a schema to count as silent. */
 const turnMs = 5_000;
@@ -68,7 +65,7 @@ export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingPart
     // A second try would only double the wait.
     if (found instanceof Error) {
       const failed = { outcome: "failed", settle: "retry", retryAfterMs: 1_000, error: found } as const;
-      for (const webhook of webhooks) addNotes(webhook, { storing: failed });
+      for (const webhook of webhooks) ensureRequestState(webhook).storing = failed;
       return webhooks.map(() => failed);
     }
     const tried = found.length > 0 ? await own.accept(found, call) : [];
@@ -81,8 +78,8 @@ export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingPart
     );
     if (left.length > 0) {
       const name = detourName(home.consumer, schema);
-      for (const webhook of left)
-        addNotes(webhook, { unapplied: notesOf(webhook)?.unapplied?.isCopy ? detouredCopy : undefined });
+      for (const state of left.map(ensureRequestState))
+        state.unapplied = state.unapplied?.isCopy ? detouredCopy : undefined;
       if (!detours.has(name)) detours.set(name, detourOf(name, storing));
       for (const [i, kept] of (await detours.get(name)!.accept(left, call)).entries())
         outcomes.set(left[i]!, kept);

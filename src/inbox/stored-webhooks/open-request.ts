@@ -1,12 +1,13 @@
 import type { Message } from "../../message/message.ts";
-import { ReservedPlace } from "../../message/reserved-place.ts";
+import { ReservedPlace } from "../../store/queue/reserved-place.ts";
 
 /** Keeps the place of a webhook in the order of its key, from when its handler begins until the webhook is applied or stored. */
 export class OpenRequest {
   /** Set once its handler has begun. */
   place: ReservedPlace | undefined;
   readonly message: Message;
-  #passKeyOn: (() => void) | undefined;
+  /** The `KeyTurn` that it has taken over. Nothing else may end that turn. */
+  keptTurn: { end(): void } | undefined;
   #hasEnded = false;
 
   constructor(message: Message) {
@@ -18,15 +19,15 @@ export class OpenRequest {
   }
 
   /** Keeps the key after a failure. Otherwise the next request would run before it can find this webhook stored. */
-  keepKey(passKeyOn: () => void): void {
-    if (this.#hasEnded) passKeyOn();
-    else this.#passKeyOn = passKeyOn;
+  keepKey(turn: { end(): void }): void {
+    if (this.#hasEnded) turn.end();
+    else this.keptTurn = turn;
   }
 
   /** Lets later webhooks go on. Never rejects. */
   async end(): Promise<void> {
     this.#hasEnded = true;
-    this.#passKeyOn?.();
+    this.keptTurn?.end();
     await this.place?.release();
   }
 }

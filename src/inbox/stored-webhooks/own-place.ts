@@ -1,6 +1,5 @@
 // Without ids, events may share an id, and several routes may get one event. The ledger has one row for an id, so the others need another digest.
 import { randomUUID } from "node:crypto";
-import { notesOf } from "../../message/create-message.ts";
 import { scopeIn } from "../../message/id-scope.ts";
 import { digestStem, identityDigest, siblingDigest } from "../../message/identity.ts";
 import type { Identity } from "../../message/message.ts";
@@ -15,7 +14,7 @@ import { hasSecondId } from "../claim/second-id.ts";
 export const needsOwnPlace = (context: LaneContext, item: Item): boolean =>
   hasNoIds(context) &&
   item.pending === undefined &&
-  (notesOf(item.message)?.webhook !== undefined || isMovedWebhook(item));
+  (item.request?.webhook !== undefined || isMovedWebhook(item));
 
 const hasNoIds = ({ settings: { protect } }: LaneContext): boolean =>
   protect.kind === "idempotent" || protect.kind === "versions";
@@ -51,7 +50,7 @@ export async function takeOwnPlace(
   const { store, name, settings, inFlight } = context;
   const digests = placesOf({ ...item, digest: identityDigest(name.consumer, item) });
   const places = await findPlaces(store, digests);
-  const isCopy = notesOf(item.message)?.unapplied?.isCopy === true;
+  const isCopy = item.request?.unapplied?.isCopy === true;
   const own = places
     .filter(({ source = "" }) => (settings.route?.names ?? [item.source]).includes(source))
     .filter(({ fingerprint }) => fingerprint === item.fingerprint.digest)

@@ -21,20 +21,19 @@ export function isStoredWebhook({ message, handler, source }: Item): boolean {
 }
 
 /** Whether a message belongs to a route that stores the webhooks for which it has no time. */
-export const mayBeStored = ({ limit, handler }: Item): boolean =>
-  limit?.line !== undefined || webhookSources.has(handler);
+export const mayBeStored = ({ line, handler }: Item): boolean =>
+  line !== undefined || webhookSources.has(handler);
 
 /** Whether a message comes from the waiting queue, and nothing says that it reached its route without a request. */
 export const mayHaveBeenRequest = (message: Message): boolean =>
   notesOf(message)?.taken !== undefined && message.headers[requestHeader] !== noRequest;
 
 /** The headers to store with a message. They tell a worker whether it was a webhook. */
-export function headersOf({
-  message,
-  handler,
-  source,
-}: Pick<Item, "message" | "handler" | "source">): Message["headers"] {
-  const headers = headersToStore(message, source);
+export function headersOf({ message, handler, source, request }: Item): Message["headers"] {
+  const headers =
+    request?.webhook?.source === source
+      ? headersToStore(message, request.webhook, request.unapplied?.isCopy)
+      : message.headers;
   const isNew = webhookSources.has(handler) && notesOf(message)?.taken === undefined;
   return isNew ? { [requestHeader]: noRequest, ...headers } : headers;
 }

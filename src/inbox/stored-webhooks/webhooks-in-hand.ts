@@ -1,5 +1,5 @@
 import { ignore } from "../../errors.ts";
-import { addNotes } from "../../message/create-message.ts";
+import { ensureRequestState } from "./request-state.ts";
 import type { Received } from "../../message/message.ts";
 import type { Driver } from "../../store/drivers/driver.ts";
 import { SpareConnection } from "../../store/past-handlers.ts";
@@ -19,7 +19,7 @@ export class WebhooksInHand {
 
   /** Notes a request until the returned function is called. `messages`: those whose handlers are about to run. */
   enter(messages: readonly Received[] = []): () => void {
-    for (const message of messages) addNotes(message, { isInHand: true });
+    for (const message of messages) ensureRequestState(message).isInHand = true;
     const request = {};
     this.#requests.add(request);
     return () => {

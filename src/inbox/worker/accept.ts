@@ -36,10 +36,10 @@ export const createAcceptLanes = (context: LaneContext, onStored: () => void): L
   // In a peak, each connection that stores webhooks is one less to apply them. One statement stores hundreds.
   const gathered = { ...plan, lanes: 1, batches: 1 };
   return createLanes(
-    ({ message }) => (notesOf(message)?.isInPeak === true ? gathered : plan),
+    ({ request }) => (request?.isInPeak === true ? gathered : plan),
     (batch) => {
-      for (const { message } of batch) {
-        const place = notesOf(message)?.unapplied?.behind;
+      for (const { request } of batch) {
+        const place = request?.unapplied?.behind;
         if (place !== undefined) place.wake = onStored;
       }
       return acceptBatch(context, batch).then(onStored);
@@ -132,14 +132,10 @@ function storedAlike(batch: Batch, keepsArrival: boolean): { readonly part: Batc
 }
 
 const storingOf = (item: Item): typeof acceptUnapplied =>
-  isSentInOrder(item)
-    ? acceptHoldingKeys
-    : notesOf(item.message)?.unapplied !== undefined
-      ? acceptUnapplied
-      : accept;
+  isSentInOrder(item) ? acceptHoldingKeys : item.request?.unapplied !== undefined ? acceptUnapplied : accept;
 
 const withUnapplied = (item: Item): UnappliedMessage =>
-  Object.assign(storedMessage(item), notesOf(item.message)?.unapplied);
+  Object.assign(storedMessage(item), item.request?.unapplied);
 
 /** Its sender goes on with the next message of the key as soon as this one is stored. That message must not overtake it. */
 const isSentInOrder = ({ message }: Item): boolean => notesOf(message)?.sentInOrder === true;

@@ -1,4 +1,4 @@
-import type { Unapplied } from "../../message/unapplied.ts";
+import type { Unapplied } from "./unapplied.ts";
 import type { NotNew } from "../ledger/claim.ts";
 import { errorLimit, safeText } from "../safe-text.ts";
 import type { ConsumerName } from "../store.ts";

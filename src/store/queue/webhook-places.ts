@@ -1,5 +1,5 @@
 // The statements behind `ReservedPlace`. They run in the transaction that stores the webhooks.
-import { holdMs, type ReservedPlace } from "../../message/reserved-place.ts";
+import { holdMs, type ReservedPlace } from "./reserved-place.ts";
 import { onlyValue, type Connection } from "../connection.ts";
 
 const reserveSql = "select (inbox.new_positions(1))[1]::text as position";

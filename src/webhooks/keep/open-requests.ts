@@ -1,6 +1,6 @@
 // The order of a key's requests, until each has begun or is stored.
 import type { OpenRequest } from "../../inbox/stored-webhooks/open-request.ts";
-import type { ReservedPlace } from "../../message/reserved-place.ts";
+import type { ReservedPlace } from "../../store/queue/reserved-place.ts";
 import type { OverdueSignal } from "./overdue-signal.ts";
 
 /** A request that has no answer yet. */

@@ -1,9 +1,8 @@
-import type { BeginSignal, BeginStage, WebhookLine } from "../../inbox/calls/begin-limit.ts";
+import type { BeginSignal, BeginStage } from "../../inbox/calls/begin-limit.ts";
 
 /** Fires when a webhook may no longer begin. Every request has one, and a real `AbortSignal` is slow to create. */
 export class OverdueSignal implements BeginSignal {
   aborted = false;
-  line: WebhookLine | undefined;
   stage: BeginStage | undefined;
   onStage: ((stage: BeginStage) => void) | undefined;
   readonly #listeners = new Set<() => void>();

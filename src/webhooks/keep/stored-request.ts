@@ -1,6 +1,6 @@
 import { PermanentError } from "../../errors.ts";
 import { storedName } from "../../inbox/routing/source-names.ts";
-import { addNotes } from "../../message/create-message.ts";
+import { ensureRequestState } from "../../inbox/stored-webhooks/request-state.ts";
 import type { Message, Received } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";
 import { requestHeader, requestIn } from "../../message/stored-webhook.ts";
@@ -13,7 +13,7 @@ export function noteRequest(
   { source, keepsOrder }: { readonly source: string; readonly keepsOrder: boolean },
 ): void {
   const webhook = { request, source: storedName(source), keepsOrder };
-  for (const message of webhooks) addNotes(message, { webhook });
+  for (const message of webhooks) ensureRequestState(message).webhook = webhook;
 }
 
 /** Stands in for the request of a stored message. It throws for a part that is not stored, because a guess could change the wrong row. */

@@ -1,18 +1,17 @@
 import { codeOf, InboxError } from "../../errors.ts";
 import { causeOf, isRefusal } from "../../inbox/failure/failure-policy.ts";
 import type { Processed } from "../../inbox/outcome.ts";
-import { notesOf } from "../../message/create-message.ts";
+import { requestStateOf } from "../../inbox/stored-webhooks/request-state.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { isRejected, type Received } from "../../message/message.ts";
-import type { Unapplied } from "../../message/unapplied.ts";
+import type { Unapplied } from "../../store/queue/unapplied.ts";
 import { copyWaitMs } from "../../queue/wait-after.ts";
 import type { Kept, Trouble } from "./keep-rule.ts";
 import { columnsOf } from "../../store/queue/webhook-state.ts";
 import { placeOf } from "../../observe/place-of.ts";
 
 /** The code with which the handler has failed for this delivery. */
-const failedWith = (one: Received): string | undefined =>
-  isRejected(one) ? undefined : notesOf(one)?.failedWith;
+const failedWith = (one: Received): string | undefined => requestStateOf(one)?.failedWith;
 
 /** Says why a webhook has not been settled. */
 export function troubleOf(one: Received, { error, attempts }: Processed): Trouble {

@@ -5,7 +5,7 @@ import type { Processed } from "../../inbox/outcome.ts";
 import type { OfService, Rivals } from "../../inbox/routing/rivals.ts";
 import { storedName } from "../../inbox/routing/source-names.ts";
 import { isRunning, type Work, type WorkOptions } from "../../inbox/run/work.ts";
-import { addNotes, notesOf } from "../../message/create-message.ts";
+import { ensureRequestState, requestStateOf } from "../../inbox/stored-webhooks/request-state.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";
 import { storedRequestOf } from "../../message/stored-webhook.ts";
@@ -19,7 +19,7 @@ import { requestOf } from "./stored-request.ts";
 import { StoreWhenFree } from "./store-when-free.ts";
 import { keepRule, type Kept } from "./keep-rule.ts";
 import { troubleOf, waitingFor } from "./waiting-for.ts";
-import type { ReservedPlace } from "../../message/reserved-place.ts";
+import type { ReservedPlace } from "../../store/queue/reserved-place.ts";
 import { storeWebhooks } from "./store-webhooks.ts";
 
 /** A message of a request, and how it has ended. */
@@ -32,7 +32,7 @@ const secondTryMs = 500;
 const nameOf = (one: Received): string => (isRejected(one) ? "A webhook" : `Webhook ${showValue(one.id)}`);
 
 const foundNoConnection = ([one]: Outcome): boolean =>
-  !isRejected(one) && hasCode(notesOf(one)?.storing?.error, "store-unavailable");
+  hasCode(requestStateOf(one)?.storing?.error, "store-unavailable");
 
 /** Looks after the messages of a receiver that wait in the database: those that failed or could not begin in time, and those that an operator has retried. */
 export class WaitingRequests<Data> {
@@ -167,7 +167,7 @@ export class WaitingRequests<Data> {
     const settled = new Map<Received, Processed>();
     if (toStore.length === 0) return settled;
     for (const [one, processed, rule] of toStore)
-      addNotes(one, { unapplied: { ...waitingFor(one, processed, { ...rule, keepsCopy }), place } });
+      ensureRequestState(one).unapplied = { ...waitingFor(one, processed, { ...rule, keepsCopy }), place };
     const held: Promise<void>[] = [];
     const messages = toStore.map(([one]) => one);
     for (const [i, kept] of (await storeWebhooks(inbox, messages, source)).entries()) {

@@ -14,7 +14,7 @@ import { quarantineMessage } from "../../../src/store/quarantine/quarantine-mess
 import { entryOf, stored } from "../support.ts";
 import { until } from "../../support/wait.ts";
 import type { Operations } from "./message-operations.ts";
-import { ReservedPlace } from "../../../src/message/reserved-place.ts";
+import { ReservedPlace } from "../../../src/store/queue/reserved-place.ts";
 import { onlyValue, query } from "../../../src/store/connection.ts";
 import { takeAlso } from "../../../src/store/queue/take.ts";
 import { acceptUnapplied } from "../../../src/store/queue/accept-unapplied.ts";

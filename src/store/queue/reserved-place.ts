@@ -1,4 +1,4 @@
-import { ignore } from "../errors.ts";
+import { ignore } from "../../errors.ts";
 
 /** How long a stored webhook waits for an earlier request whose process has died. */
 export const holdMs = 5_000;

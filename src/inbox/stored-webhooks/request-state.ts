@@ -1,0 +1,61 @@
+import { addNotes, notesOf } from "../../message/create-message.ts";
+import { isRejected, type Message, type Received } from "../../message/message.ts";
+import type { WebhookRequest } from "../../message/stored-webhook.ts";
+import type { Unapplied } from "../../store/queue/unapplied.ts";
+import type { Processed } from "../outcome.ts";
+import type { OpenRequest } from "./open-request.ts";
+
+/** Keeps the messages of one call from overtaking stored webhooks with their keys. */
+export interface WebhookLine {
+  /** The `BeginSignal` of that call. A handler may pass its message on in another call, which is not in line. */
+  readonly signal: object;
+  /** Whether they also wait for stored webhooks that have failed. */
+  readonly failedToo: boolean;
+  /** Called if one is stored. It must fire the signal. */
+  readonly giveWay: () => void;
+  /** Set for a request with one webhook, which is stored if it fails. */
+  readonly request: OpenRequest | undefined;
+}
+
+/**
+ * All that a receiver and the inbox tell each other about a message that came by HTTP. The message carries it through `process` and
+ * `accept`, and the inbox reads it as `Item.request`.
+ */
+export class RequestState {
+  // The receiver sets these before `process`.
+  /** Set for a webhook, but not for AS4 or a request with an Idempotency-Key. */
+  webhook: WebhookRequest | undefined;
+  /** The `Exchange` for its bound handler. The inbox does not read it. */
+  exchange: object | undefined;
+  line: WebhookLine | undefined;
+  /** Whether it is stored if its handler fails. A stop may end its stalled statement for that. */
+  isInHand = false;
+
+  // The receiver sets these before `accept`.
+  unapplied: Unapplied | undefined;
+  /** Whether its route gets more than it can apply. */
+  isInPeak = false;
+
+  // The inbox sets these.
+  /** The code with which its handler has failed. */
+  failedWith: string | undefined;
+  /** How the last try to store it has ended. */
+  storing: Processed | undefined;
+}
+
+/** Returns the state of a message that came by HTTP. */
+export const requestStateOf = (one: Received): RequestState | undefined =>
+  isRejected(one) ? undefined : (notesOf(one)?.requestState as RequestState | undefined);
+
+/** The same, but adds a state if the message has none. A rejected message does not keep it. */
+export function ensureRequestState(one: Received): RequestState {
+  let requestState = requestStateOf(one);
+  if (requestState === undefined) {
+    requestState = new RequestState();
+    addNotes(one, { requestState });
+  }
+  return requestState;
+}
+
+/** Whether a message is a webhook that has come straight from its receiver. */
+export const isWebhook = (one: Received): one is Message => requestStateOf(one)?.webhook !== undefined;
