@@ -9,6 +9,7 @@ import { pastHandlers } from "../store/past-handlers.ts";
 import type { Store } from "../store/store.ts";
 import { within } from "../util/within.ts";
 import { roomOf, type RoomOfRoute } from "./calls/pool-room.ts";
+import { createWebhookQueue } from "./stored-webhooks/webhook-queue.ts";
 import { webhooksOf } from "./stored-webhooks/webhooks-in-hand.ts";
 import { routeIn } from "./routing/declared-route.ts";
 import { acceptInTransaction } from "./calls/accept-in-transaction.ts";
@@ -72,7 +73,11 @@ export function buildInbox(options: AnyOptions, { limits, routing, share = unsha
   const isRoute = share !== unshared;
   const longestMs = isSchemaStores(store) ? longTransactionMs : Infinity;
   const roomIn = (own: Store): RoomOfRoute | undefined =>
-    roomOf(own, share, { route: routeIn(options), lanes });
+    roomOf(own, share, {
+      route: routeIn(options),
+      lanes,
+      reserved: webhooksOf(share).connectionsIn(own.driver),
+    });
   const wanted = isRoute ? share("wanted keys", () => new WantedKeys()) : undefined;
   const laneLimit = wanted && new LaneLimit({ lanes, longestMs, roomIn }, wanted);
   const parts: InboxParts = { limits, routing, share, laneLimit, wanted };
@@ -275,10 +280,7 @@ function makeInbox(
     consumer,
     log: settings.log,
     caughtUp: loopProgress(store, consumer),
-    answers: {
-      ...createAnswers(context, storing.store),
-      ...(webhooks && { inHand: (messages) => webhooks.enter(messages) }),
-    },
+    answers: createAnswers(context, createWebhookQueue(storing, webhooks)),
     ...(settings.route && { [ofRequests]: new RouteRequests(settings.route, context) }),
     async process(message, handler, callOptions) {
       const [processed] = await handle([given(message, "process")], { handler, callOptions }, lanes.forOne());

@@ -29,9 +29,6 @@ export interface FromPending {
   readonly run?: LineRun | undefined;
 }
 
-/** Whether a stored webhook runs only to show that the handler works. See `Round`. */
-export const isOnTrial = ({ pending }: Item): boolean => pending?.run?.step.isTrial === true;
-
 /** One message on its way through the inbox, until it has its outcome. */
 export interface Item extends Claim {
   readonly message: Message;

@@ -1,5 +1,5 @@
 import { secondIdHeader, secondIdOf } from "../message/id-scope.ts";
-import { credentialHeaders } from "../message/stored-webhook.ts";
+import { withoutCredentials } from "../message/credential-headers.ts";
 import { historyStatement, type HistoryOutcome } from "../store/history/keep.ts";
 import type { StoredMessage } from "../store/queue/stored-message.ts";
 import type { Statement } from "../store/statement.ts";
@@ -25,12 +25,7 @@ function keptIgnored(item: Item): StoredMessage {
   return secondId ? { ...message, headers: { ...message.headers, [secondIdHeader]: secondId } } : message;
 }
 
-const isCredential = (name: string): boolean => credentialHeaders.includes(name.toLowerCase());
-
-/** A receiver has dropped the secret headers of a webhook already. A broker's message may still have some. */
 function kept(item: Item): StoredMessage {
-  const message = { ...storedMessage(item), digest: idDigestOf(item) };
-  if (!Object.keys(message.headers).some(isCredential)) return message;
-  const headers = Object.entries(message.headers).filter(([name]) => !isCredential(name));
-  return { ...message, headers: Object.fromEntries(headers) };
+  const message = storedMessage(item);
+  return { ...message, digest: idDigestOf(item), headers: withoutCredentials(message.headers) };
 }

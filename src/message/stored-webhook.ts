@@ -7,14 +7,6 @@ import { property, propertyText } from "./property.ts";
 /** The header in which a stored webhook keeps its request: the method, the URL, and JSON. No sender may set it. */
 export const requestHeader = "inbox-request";
 
-/** Headers that hold credentials, in lower case. */
-export const credentialHeaders: readonly string[] = [
-  "authorization",
-  "proxy-authorization",
-  "cookie",
-  "x-api-key",
-];
-
 /** The value of `requestHeader` if a route with a webhook received the message without a request. */
 export const noRequest = "none";
 

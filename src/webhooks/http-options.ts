@@ -14,7 +14,8 @@ import {
   type SignedRequest,
 } from "../message/senders/sender.ts";
 import type { AnyRequest } from "./read/served-request.ts";
-import { credentialHeaders, requestHeader } from "../message/stored-webhook.ts";
+import { credentialHeaders } from "../message/credential-headers.ts";
+import { requestHeader } from "../message/stored-webhook.ts";
 import { rulesOf } from "../options/rules.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import type { Principal } from "./read/idempotency-key.ts";

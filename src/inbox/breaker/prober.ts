@@ -23,16 +23,17 @@ export class Prober {
   /** How many messages had recovered at the last probe. `undefined` before the first probe. */
   #recovered: number | undefined;
 
-  constructor(context: LaneContext, hasWebhooks: boolean) {
+  /** `longestDeferralMs`: the longest that the gate puts back a retry whose failure has used no attempt. */
+  constructor(context: LaneContext, longestDeferralMs: number) {
     const { store, settings, breakers } = context;
-    const { counted, uncounted } = settings.retry;
     this.#context = context;
     this.gate = new RetryGate({
       store,
       lanes: settings.mostLanes,
       // While the breaker is open, `probe` chooses these.
       isExempt: ({ lastCode }) => lastCode === "consumer-failing" && breakers.isAnyOpen,
-      longestWaitMs: ({ deferrals }) => (deferrals > 0 && !hasWebhooks ? uncounted : counted).maxDelayMs,
+      longestWaitMs: ({ deferrals }) =>
+        deferrals > 0 ? longestDeferralMs : settings.retry.counted.maxDelayMs,
     });
   }
 

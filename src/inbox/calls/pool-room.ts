@@ -2,7 +2,6 @@ import type { Store } from "../../store/store.ts";
 import { LastConnection } from "../attempt/last-connection.ts";
 import type { DeclaredRoute } from "../routing/declared-route.ts";
 import type { Share } from "../share.ts";
-import { webhooksOf } from "../stored-webhooks/webhooks-in-hand.ts";
 
 /** The transactions of one route. */
 interface Use {
@@ -21,6 +20,13 @@ export interface RoomOfRoute {
   take(): Promise<() => void>;
 }
 
+interface Needs {
+  readonly route: DeclaredRoute | undefined;
+  readonly lanes: number | undefined;
+  /** How many connections should stay free for storing. */
+  readonly reserved: number;
+}
+
 /** A pool of this size has nothing to spare. */
 const tinyPool = 2;
 
@@ -28,12 +34,10 @@ const tinyPool = 2;
 export function roomOf(
   store: Store,
   share: Share,
-  { route, lanes }: { readonly route: DeclaredRoute | undefined; readonly lanes: number | undefined },
+  { route, lanes, reserved }: Needs,
 ): RoomOfRoute | undefined {
-  const { beside, maxConnections = 0 } = store.driver;
-  // Other drivers store a webhook through a connection beside the pool.
-  const forStoring =
-    webhooksOf(share).areExpected && beside === undefined && maxConnections > tinyPool ? 1 : 0;
+  const { maxConnections = 0 } = store.driver;
+  const forStoring = maxConnections > tinyPool ? reserved : 0;
   if (route?.hasNeighbours !== true && forStoring === 0) return undefined;
   const last = LastConnection.of(store);
   return share("pool room", () => new PoolRoom(() => last.usable, forStoring)).add(lanes ?? 1);

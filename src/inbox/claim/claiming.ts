@@ -1,3 +1,4 @@
+import { forgetAppliedNow } from "../../store/ledger/claim.ts";
 import type { ClaimTransaction, LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Doubtful } from "../failure/quarantine-doubtful.ts";
 import type { Batch, Item } from "../item.ts";
@@ -6,6 +7,7 @@ import { claimById } from "./claim-by-id.ts";
 import { claimByOffset } from "./claim-by-offset.ts";
 import { claimByVersion } from "./claim-by-version.ts";
 import { claimByIdOrCopy, withCopies } from "../stored-webhooks/claim-copies.ts";
+import { needsOwnPlace, takeOwnPlace } from "../stored-webhooks/own-place.ts";
 import { claimFromQueue } from "./claim-from-queue.ts";
 import { claimNothing } from "./claim-nothing.ts";
 import type { Known } from "./known.ts";
@@ -57,6 +59,12 @@ const claimingNothing = ({ settings }: LaneContext, batch: Batch): Claiming =>
   settings.route !== undefined && batch.some(({ request }) => request?.webhook !== undefined)
     ? withCopies(claimNothing(), true)
     : claimNothing();
+
+/** Lets a message that has failed without a claim be claimed by its id, although another message with that id was applied. */
+export const freeIdOf = (context: LaneContext, item: Item): Promise<unknown> =>
+  needsOwnPlace(context, item)
+    ? takeOwnPlace(context, item, "failed")
+    : forgetAppliedNow(context.store, item);
 
 function byProtection(context: LaneContext, batch: Batch): Claiming {
   const [{ protect }, [first]] = [context.settings, batch];

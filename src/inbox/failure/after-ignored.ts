@@ -15,8 +15,7 @@ export async function afterIgnored(
 ): Promise<readonly Batch[]> {
   const { settings, store, name, suspects } = context;
   suspects.clear([item]);
-  // It has run ahead of a stored webhook that has failed, and that one may create the missing row.
-  if (item.pending?.run?.step.isAhead === true)
+  if (item.pending?.run?.excuses("ignored") === true)
     return failedAlone(context, item, { thrown: new Error(reason), kind: "environment" });
   item.ignoring = true;
   addNotes(item.message, { isDeclined: true });

@@ -1,8 +1,9 @@
 import { notesOf } from "../../message/create-message.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import type { InboxSettings, Order } from "../options.ts";
 import type { Stash } from "./stash.ts";
-import { isPassedInQuarantine } from "../stored-webhooks/webhook-rules.ts";
+import { isPassedAfterFailure, isPassedInQuarantine } from "../stored-webhooks/webhook-rules.ts";
 
 /** Leaves a message in the waiting queue, together with the later messages of its key that were taken with it. */
 export function leave(context: LaneContext, item: Item): void {
@@ -37,3 +38,7 @@ export const parksKey = ({ failures, settings }: LaneContext, item: Item): boole
   settings.order === "park-key" &&
   !isPassedInQuarantine(item) &&
   item.message.key !== undefined;
+
+/** What happens to later messages with the item's key if this one fails. */
+export const orderAfter = (settings: InboxSettings, item: Item): Order =>
+  isPassedAfterFailure(settings, item) ? "skip" : settings.order;

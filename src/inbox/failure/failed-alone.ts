@@ -1,10 +1,8 @@
 import { InboxError, PermanentError } from "../../errors.ts";
 import { listened, publish } from "../../observe/events.ts";
 import { reasonOf } from "../../observe/reason.ts";
-import { forgetAppliedNow } from "../../store/ledger/claim.ts";
 import { judgeTimeout } from "../breaker/judge-timeout.ts";
-import { claimingById } from "../claim/claiming.ts";
-import { needsOwnPlace, takeOwnPlace } from "../stored-webhooks/own-place.ts";
+import { claimingById, freeIdOf } from "../claim/claiming.ts";
 import { settleKnown } from "../claim/settle-known.ts";
 import { asError, isStoreAway, type ErrorKind } from "./classify-error.ts";
 import { isQuarantine, isRetryIn } from "../handler.ts";
@@ -48,9 +46,7 @@ export async function failedAlone(
  */
 async function settledById(context: LaneContext, item: Item): Promise<boolean> {
   try {
-    await (needsOwnPlace(context, item)
-      ? takeOwnPlace(context, item, "failed")
-      : forgetAppliedNow(context.store, item));
+    await freeIdOf(context, item);
   } catch (error) {
     if (isStoreAway(error) && (await context.waitForStore(error))) return settledById(context, item);
     failUncounted(context, [item], error);
@@ -75,8 +71,7 @@ function publishFailure(
 }
 
 async function runsAgain(context: LaneContext, item: Item, { thrown, kind }: Thrown): Promise<boolean> {
-  // It has run before its turn, so it may only lack what an earlier webhook brings.
-  if (item.pending?.run?.step.isExcused === true && (isQuarantine(thrown) || kind === "permanent")) {
+  if (item.pending?.run?.excuses("failure") === true && (isQuarantine(thrown) || kind === "permanent")) {
     const error = isQuarantine(thrown) ? new Error(thrown.reason) : thrown;
     return runsAgain(context, item, { thrown: error, kind: "environment" });
   }

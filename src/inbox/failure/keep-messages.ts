@@ -4,14 +4,13 @@ import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import type { Stash } from "./stash.ts";
-import { leave, withoutBlocked } from "./blocked-keys.ts";
+import { leave, orderAfter, withoutBlocked } from "./blocked-keys.ts";
 import type { FailurePolicy, TryLater } from "./failure-policy.ts";
 import { noteBusy } from "./note-busy.ts";
 import { putOff } from "./put-off.ts";
 import { quarantineDoubtful } from "./quarantine-doubtful.ts";
 import { quarantineItem } from "./quarantine-item.ts";
 import { waitInLane } from "./wait-in-lane.ts";
-import { orderAfter } from "../stored-webhooks/webhook-rules.ts";
 import { spareIfAllFail } from "../breaker/spare.ts";
 
 /** What a worker keeps messages with. */

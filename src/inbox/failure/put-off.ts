@@ -5,9 +5,9 @@ import type { StoredMessage } from "../../store/queue/stored-message.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
-import { leave, leaveFollowers } from "./blocked-keys.ts";
+import { leave, leaveFollowers, orderAfter } from "./blocked-keys.ts";
 import { causeOf, isRefusal, type Failure } from "./failure-policy.ts";
-import { headersOf, isStoredWebhook, orderAfter } from "../stored-webhooks/webhook-rules.ts";
+import { headersOf, isStoredWebhook } from "../stored-webhooks/webhook-rules.ts";
 import { columnsOf, type StateColumns } from "../../store/queue/webhook-state.ts";
 import { storedError } from "./stored-error.ts";
 
@@ -43,7 +43,7 @@ export async function putOff(
   const { pending } = item;
   const isWebhook = isStoredWebhook(item);
   const park = orderAfter(context.settings, item) === "park-key" && item.message.key !== undefined;
-  const counts = failure.counts && pending?.run?.step.isExcused !== true;
+  const counts = failure.counts && pending?.run?.excuses("failure") !== true;
   const cause = causeOf({ code, counts });
   const deferrals = pending?.deferrals ?? 0;
   const run = park || code === "payload-key-missing" ? undefined : pending?.run;

@@ -1,6 +1,5 @@
 import { InboxError, type ErrorCode } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
-import { storedOrigin } from "../../message/origin.ts";
 import { quarantineMessage } from "../../store/quarantine/quarantine-message.ts";
 import { isStoreAway } from "./classify-error.ts";
 import { takeSecondId } from "../claim/second-id.ts";
@@ -9,7 +8,7 @@ import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import { leave, leaveFollowers, parksKey } from "./blocked-keys.ts";
 import { failUncounted } from "./not-at-fault.ts";
-import { headersOf } from "../stored-webhooks/webhook-rules.ts";
+import { storedMessage } from "./put-off.ts";
 import { storedError } from "./stored-error.ts";
 
 /** Why a message goes to quarantine. */
@@ -28,23 +27,16 @@ export async function quarantineItem(
   item: Item,
   reason: QuarantineReason,
 ): Promise<void> {
-  const { message, pending } = item;
+  const { pending } = item;
   const { code, attempts } = reason;
   const text = errorToStore(reason.error);
   const doubt = code === "payload-conflict" ? "conflict" : code === "late" ? "late" : undefined;
   const blocking = doubt === undefined && parksKey(context, item);
   try {
     const outcome = await quarantineMessage(context.store, context.name, {
+      ...storedMessage(item),
       identity: item,
       rawIdentity: undefined,
-      source: item.source,
-      key: message.key,
-      type: message.type,
-      time: message.time,
-      headers: headersOf(item),
-      payload: message.bytes,
-      ...storedOrigin(message.origin),
-      fingerprint: item.fingerprint,
       code,
       error: storedError(context.store, reason.error),
       attempts,

@@ -18,6 +18,9 @@ export class GivesWay extends Error {
   }
 }
 
+/** Whether a stored webhook runs only to show that the handler works. See `Round`. */
+export const isOnTrial = ({ pending }: Item): boolean => pending?.run?.step.isTrial === true;
+
 const asks = ({ line, message }: Item): boolean => line !== undefined && message.key !== undefined;
 
 /** What the claim of a batch asks about stored webhooks, if anything. */

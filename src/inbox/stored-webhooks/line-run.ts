@@ -39,6 +39,14 @@ export class LineRun {
     return true;
   }
 
+  /**
+   * Whether a result of its handler neither uses an attempt nor is final. The webhook has run ahead of one that has failed, so it may only
+   * lack what that one brings, such as a row.
+   */
+  excuses(result: "failure" | "ignored"): boolean {
+    return result === "ignored" ? this.step.isAhead : this.step.isExcused;
+  }
+
   /** Its trial has worked, and is rolled back. */
   worked(): void {
     this.step.round.worked(this.#webhook);

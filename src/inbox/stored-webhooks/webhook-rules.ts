@@ -3,7 +3,7 @@ import { notesOf } from "../../message/create-message.ts";
 import type { Message } from "../../message/message.ts";
 import { headersToStore, noRequest, requestHeader, storedRequestOf } from "../../message/stored-webhook.ts";
 import type { Item } from "../item.ts";
-import type { InboxSettings, Order } from "../options.ts";
+import type { InboxSettings } from "../options.ts";
 
 /** The sources of webhooks, by the bound handler of their route or their receiver's worker. Earlier releases stored some webhooks without their request. */
 export const webhookSources = new WeakMap<object, readonly string[]>();
@@ -49,10 +49,14 @@ export function isMovedWebhook({ message, source, pending }: Item): boolean {
   return request?.source === source && !request.sentInOrder;
 }
 
-/** What happens to later messages with the key if this one fails. A webhook may be waiting for one of them. */
-export function orderAfter({ order, retry }: InboxSettings, item: Item): Order {
-  if (!isStoredWebhook(item)) return order;
+/** Whether later messages with the key pass this one if it fails. A webhook may be waiting for one of them. */
+export function isPassedAfterFailure({ retry }: InboxSettings, item: Item): boolean {
+  if (!isStoredWebhook(item)) return false;
   const { sentInOrder, keepsOrder } = storedRequestOf(item.message) ?? {};
   const hasAttemptsLeft = (item.pending?.attempts ?? 0) + 1 < retry.counted.maxAttempts;
-  return sentInOrder === true || (keepsOrder === true && hasAttemptsLeft) ? order : "skip";
+  return !(sentInOrder === true || (keepsOrder === true && hasAttemptsLeft));
 }
+
+/** See `Prober`. Stored webhooks resume within `retry.maxDelayMs`, also after an outage. */
+export const longestDeferralMs = ({ retry }: InboxSettings, handler: object): number =>
+  (webhookSources.has(handler) ? retry.counted : retry.uncounted).maxDelayMs;

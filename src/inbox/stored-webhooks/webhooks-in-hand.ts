@@ -17,6 +17,11 @@ export class WebhooksInHand {
   #onEmpty: () => void = ignore;
   #empty: Promise<void> | undefined;
 
+  /** How many connections of a pool they need. Most drivers store a webhook through a connection beside the pool. */
+  connectionsIn({ beside }: Driver): number {
+    return this.areExpected && beside === undefined ? 1 : 0;
+  }
+
   /** Notes a request until the returned function is called. `messages`: those whose handlers are about to run. */
   enter(messages: readonly Received[] = []): () => void {
     for (const message of messages) ensureRequestState(message).isInHand = true;

@@ -18,7 +18,7 @@ import { isStoreAway } from "../failure/classify-error.ts";
 import { leaveFollowers } from "../failure/blocked-keys.ts";
 import { putOff } from "../failure/put-off.ts";
 import { quarantineItem } from "../failure/quarantine-item.ts";
-import { webhookSources } from "../stored-webhooks/webhook-rules.ts";
+import { longestDeferralMs, webhookSources } from "../stored-webhooks/webhook-rules.ts";
 import { quarantine, type Handler } from "../handler.ts";
 import { createItem, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -91,7 +91,7 @@ export class QueueFeed {
     this.#parts = parts;
     this.#longestIdleMs = settings.limits.lookEveryMs;
     this.#drain = new Drain(store, parts.router);
-    this.#prober = new Prober(context, webhookSources.has(parts.handler));
+    this.#prober = new Prober(context, longestDeferralMs(settings, parts.handler));
     const ofWebhooks = settings.order === "skip" ? undefined : webhookSources.get(parts.handler);
     this.#lines =
       ofWebhooks &&
