@@ -313,3 +313,14 @@ test("a hook that stores nothing while its caller waits is not stored behind a m
   state.trouble = refuse;
   assert.equal(await one.status(2), 500);
 });
+
+for (const [name, sender] of Object.entries(senders))
+  test(`a paused route without a worker does not deny that it stores the webhook of a sender that ${name}`, async (t) => {
+    const { replica, admin, waiting, logged } = await vendorShop(t, { webhook: sender({ secret: "s" }) });
+    await replica().status(1);
+    await admin.pause("shop", by);
+    assert.equal(await replica().status(2), 503);
+    assert.equal((await waiting()).length, 1);
+    assert.match(logged.join(), /cannot be acknowledged yet, because no worker would apply it/);
+    assert.doesNotMatch(logged.join(), /not (be )?stored/);
+  });

@@ -90,7 +90,8 @@ export class WaitingRequests<Data> {
       this.#isServed =
         (await inbox.answers.hasWorker(source)) || (await inbox.answers.isScheduled(message, source));
       if (this.#isServed) return;
-      const advice = `A webhook of ${source} has to wait. It is not stored, because no worker would apply it. Start the consumer, or call runDue from a schedule. With httpReceiver, call receiver.work().`;
+      // It may be stored all the same, as during a pause.
+      const advice = `A webhook of ${source} has to wait. It cannot be acknowledged yet, because no worker would apply it. Start the consumer, or call runDue from a schedule. With httpReceiver, call receiver.work().`;
       inbox.log.repeated("warn", advice, advice);
     };
     // If the database is away, the message finds that out itself.
