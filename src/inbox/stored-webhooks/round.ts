@@ -86,6 +86,7 @@ export class Round {
   readonly #startedAt: number;
   #begunAt = 0;
   #extraSteps = 0;
+  /** The oldest webhook that had failed, and is applied now. */
   #recovered: bigint | undefined;
 
   constructor(parts: RoundParts) {
@@ -120,7 +121,7 @@ export class Round {
   left(webhook: StoredWebhook, isApplied: boolean): void {
     this.#left.add(webhook.position);
     if (!isApplied || !hasFailed(webhook)) return;
-    this.#recovered ??= webhook.position;
+    if (webhook.position < (this.#recovered ?? Infinity)) this.#recovered = webhook.position;
     if (this.#proofFor(webhook) !== undefined) this.#parts.glitches.set(webhook.type, webhook.position);
   }
 

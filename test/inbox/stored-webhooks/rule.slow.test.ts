@@ -35,7 +35,7 @@ const faults: Record<keyof typeof promises, readonly [right: string, wrong: stri
     "",
   ],
   "all are applied once, and a service continues within maxDelayMs": [
-    "this.#recovered ??= webhook.position;",
+    "this.#recovered = webhook.position;",
     ";",
   ],
   "a process rolls back a webhook at most once, and after a simple fault a type": [
