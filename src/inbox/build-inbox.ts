@@ -1,5 +1,5 @@
 import { checkNames, oneOf, type OptionNames } from "../options/known-options.ts";
-import { addNotes, notesOf } from "../message/create-message.ts";
+import { ensureRequestState, isWebhook } from "./stored-webhooks/request-state.ts";
 import { isRejected, type Message, type Received } from "../message/message.ts";
 import { onceNames } from "../queue/scheduled-call.ts";
 import { openWatch } from "../store/built-work.ts";
@@ -9,7 +9,8 @@ import { pastHandlers } from "../store/past-handlers.ts";
 import type { Store } from "../store/store.ts";
 import { within } from "../util/within.ts";
 import { roomOf, type RoomOfRoute } from "./calls/pool-room.ts";
-import { webhooksOf } from "./calls/webhooks-in-hand.ts";
+import { createWebhookQueue } from "./stored-webhooks/webhook-queue.ts";
+import { webhooksOf } from "./stored-webhooks/webhooks-in-hand.ts";
 import { routeIn } from "./routing/declared-route.ts";
 import { acceptInTransaction } from "./calls/accept-in-transaction.ts";
 import { createAcceptLanes } from "./worker/accept.ts";
@@ -72,7 +73,11 @@ export function buildInbox(options: AnyOptions, { limits, routing, share = unsha
   const isRoute = share !== unshared;
   const longestMs = isSchemaStores(store) ? longTransactionMs : Infinity;
   const roomIn = (own: Store): RoomOfRoute | undefined =>
-    roomOf(own, share, { route: routeIn(options), lanes });
+    roomOf(own, share, {
+      route: routeIn(options),
+      lanes,
+      reserved: webhooksOf(share).connectionsIn(own.driver),
+    });
   const wanted = isRoute ? share("wanted keys", () => new WantedKeys()) : undefined;
   const laneLimit = wanted && new LaneLimit({ lanes, longestMs, roomIn }, wanted);
   const parts: InboxParts = { limits, routing, share, laneLimit, wanted };
@@ -248,11 +253,11 @@ function makeInbox(
   }
 
   /** Before the caller goes on, because then it may end the pool. The upkeep may wait for a connection, so not everyone waits for its end. */
-  async function afterUpkeep(outcomes: Processed[], isWebhook: boolean): Promise<Processed[]> {
+  async function afterUpkeep(outcomes: Processed[], hasWebhook: boolean): Promise<Processed[]> {
     const called = upkeep.called(breakers);
     if (called === undefined) return outcomes;
     const hasWaited = outcomes.some(({ outcome, error }) => outcome === "busy" || isStoreAway(error));
-    await (isWebhook || hasWaited ? within(called, isWebhook ? upkeepMs : afterWaitMs) : called);
+    await (hasWebhook || hasWaited ? within(called, hasWebhook ? upkeepMs : afterWaitMs) : called);
     return outcomes;
   }
 
@@ -266,19 +271,16 @@ function makeInbox(
   async function acceptAll(list: Given | readonly Given[], callOptions?: CallOptions): Promise<Processed[]> {
     const all = listOf(list).map((message) => given(message, "accept"));
     const outcomes = await Promise.all(all.map((one) => accept(one, callOptions)));
-    const isWebhook = all.some((one) => !isRejected(one) && notesOf(one)?.webhook !== undefined);
-    if (isWebhook) all.forEach((one, i) => addNotes(one, { storing: outcomes[i] }));
-    return afterUpkeep(outcomes, isWebhook);
+    const hasWebhook = all.some(isWebhook);
+    if (hasWebhook) for (const [i, one] of all.entries()) ensureRequestState(one).storing = outcomes[i];
+    return afterUpkeep(outcomes, hasWebhook);
   }
 
   const inbox: Inbox = {
     consumer,
     log: settings.log,
     caughtUp: loopProgress(store, consumer),
-    answers: {
-      ...createAnswers(context, storing.store),
-      ...(webhooks && { inHand: (messages) => webhooks.enter(messages) }),
-    },
+    answers: createAnswers(context, createWebhookQueue(storing, webhooks)),
     ...(settings.route && { [ofRequests]: new RouteRequests(settings.route, context) }),
     async process(message, handler, callOptions) {
       const [processed] = await handle([given(message, "process")], { handler, callOptions }, lanes.forOne());

@@ -1,14 +1,15 @@
 import { ignore } from "../../errors.ts";
-import { addNotes, notesOf } from "../../message/create-message.ts";
+import { notesOf } from "../../message/create-message.ts";
+import { ensureRequestState } from "../stored-webhooks/request-state.ts";
 import { storedRequestOf } from "../../message/stored-webhook.ts";
-import { detouredCopy } from "../../message/unapplied.ts";
+import { detouredCopy } from "../../store/queue/unapplied.ts";
 import type { Message } from "../../message/message.ts";
 import { cuttableStore, type CuttableStore } from "../../store/cuttable-store.ts";
 import { openSlots } from "../../store/queue/slots.ts";
 import { refuseRetired } from "../../store/replay/retire-consumer.ts";
 import { within } from "../../util/within.ts";
 import { notBegun } from "../run/acknowledgements.ts";
-import { isMovedWebhook } from "../failure/webhook-rules.ts";
+import { isMovedWebhook } from "../stored-webhooks/webhook-rules.ts";
 import { InFlight } from "../in-flight.ts";
 import type { Item } from "../item.ts";
 import { withProtection, type LaneContext } from "../lane-context.ts";
@@ -200,7 +201,8 @@ export class SchemaWorker {
           newItem(context, message, { handler, source: notesOf(message)?.taken?.source, onSettled }),
         ),
       );
-    for (const one of messages) if (storedRequestOf(one)?.isCopy) addNotes(one, { unapplied: detouredCopy });
+    for (const one of messages)
+      if (storedRequestOf(one)?.isCopy) ensureRequestState(one).unapplied = detouredCopy;
     const all = await Promise.all(messages.map(take));
     if (all.some((one) => one.settle !== "ack")) return false;
     for (const one of all)

@@ -1,5 +1,5 @@
 import { ignore } from "../../errors.ts";
-import { addNotes } from "../../message/create-message.ts";
+import { ensureRequestState } from "./request-state.ts";
 import type { Received } from "../../message/message.ts";
 import type { Driver } from "../../store/drivers/driver.ts";
 import { SpareConnection } from "../../store/past-handlers.ts";
@@ -17,9 +17,14 @@ export class WebhooksInHand {
   #onEmpty: () => void = ignore;
   #empty: Promise<void> | undefined;
 
+  /** How many connections of a pool they need. Most drivers store a webhook through a connection beside the pool. */
+  connectionsIn({ beside }: Driver): number {
+    return this.areExpected && beside === undefined ? 1 : 0;
+  }
+
   /** Notes a request until the returned function is called. `messages`: those whose handlers are about to run. */
   enter(messages: readonly Received[] = []): () => void {
-    for (const message of messages) addNotes(message, { isInHand: true });
+    for (const message of messages) ensureRequestState(message).isInHand = true;
     const request = {};
     this.#requests.add(request);
     return () => {
