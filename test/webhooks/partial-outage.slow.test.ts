@@ -165,26 +165,27 @@ test("if every second event fails, the good ones need two trials in all, and a g
   assert.deepEqual(await booked(11), [...entries(101, 106), ...entries(1, 5)]);
 });
 
-for (const [name, trouble] of Object.entries({ "a bug": fail, "an outage": down }))
-  for (const type of ["push", "comment"])
-    test(`comments that fail once need one trial in all, behind a ${type} that fails through ${name}`, async (t) => {
-      const { replica, state, booked, isIdle } = await vendorShop(t, once, { retry: { delayMs: 60_000 } });
-      const runs: string[] = [];
-      state.trouble = (id) => {
-        const isGlitch = Number(id) % 2 === 0 && !runs.includes(id);
-        runs.push(id);
-        return id === "0" || isGlitch ? trouble() : undefined;
-      };
-      const one = replica();
-      await one.start();
-      await one.status(0, { type });
-      for (let n = 1; n <= 6; n++) {
-        await isIdle();
-        await one.status(n, { type: "comment" });
-        await booked(n);
-      }
-      assert.deepEqual(
-        ["2", "4", "6"].map((id) => runs.filter((run) => run === id).length),
-        [3, 2, 2],
-      );
-    });
+test("a webhook that shares a bad one's cause stays behind it, although a glitch of its type has overtaken", async (t) => {
+  const { replica, state, booked, isIdle } = await vendorShop(t, once, { retry: { delayMs: 60_000 } });
+  const haveRun = new Set<string>();
+  let isOver = false;
+  state.trouble = (id) => {
+    const isFirstRun = !haveRun.has(id);
+    haveRun.add(id);
+    // The cause ends between a run of the first webhook and the retry of the third.
+    isOver ||= id === "3" && !isFirstRun;
+    return (id === "2" ? isFirstRun : !isOver) ? fail() : undefined;
+  };
+  const one = replica();
+  await one.start();
+  await one.status(1, { type: "push" });
+  await isIdle();
+  await one.status(2, { type: "comment" });
+  await booked(1);
+  await isIdle();
+  await one.status(3, { type: "comment" });
+  assert.deepEqual(
+    await booked(3),
+    [2, 1, 3].flatMap((n) => entries(n, n)),
+  );
+});

@@ -44,7 +44,7 @@ export class LineRun {
    * lack what that one brings, such as a row.
    */
   excuses(result: "failure" | "ignored"): boolean {
-    return result === "ignored" ? this.step.isAhead : this.step.isExcused;
+    return result === "ignored" ? this.step.isTrial : this.step.isExcused;
   }
 
   /** Its trial has worked, and is rolled back. */

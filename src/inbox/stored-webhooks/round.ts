@@ -22,21 +22,12 @@ export interface Proof {
   readonly failedSince: Set<bigint>;
 }
 
-/** What the trials of one key have shown, by type. It lasts for several rounds. Losing it only costs a trial. */
-export interface Evidence {
-  readonly proofs: Map<string, Proof>;
-  /** The last webhook that has failed and then committed on a proof. Those still before it have another cause than such a glitch. */
-  readonly glitches: Map<string, bigint>;
-}
-
-/** Returns the evidence of a key that has had no trial. */
-export const noEvidence = (): Evidence => ({ proofs: new Map(), glitches: new Map() });
+/** The proofs of one key, by type. They last for several rounds. Losing them only costs a trial. */
+export type Proofs = Map<string, Proof>;
 
 /** Webhooks to run, in order, until one fails. */
 export interface Step {
   readonly webhooks: Line;
-  /** Whether it runs ahead of an earlier webhook that it waits for, and that has just failed. */
-  readonly isAhead: boolean;
   /** Whether to roll back even if the handler works. */
   readonly isTrial: boolean;
   /** Whether a failure uses no attempt, because the webhook may only lack what a blocking one brings. */
@@ -60,10 +51,11 @@ export interface RunFailure {
   readonly deferrals: number;
 }
 
-export interface RoundParts extends Evidence {
+export interface RoundParts {
   readonly line: Line;
   /** The positions that the worker has taken. */
   readonly due: readonly bigint[];
+  readonly proofs: Proofs;
   readonly waits: LongestWaits;
   /** In milliseconds. */
   readonly now: () => number;
@@ -99,12 +91,10 @@ export class Round {
 
   /** `held`: an earlier request is still in its handler. `over`: what is still due gets a new round. */
   next(): Step | "held" | "over" {
-    const { proofs, glitches, now } = this.#parts;
+    const { proofs, now } = this.#parts;
     this.#line = this.#line.filter(({ position }) => !this.#left.has(position));
     for (const [type, proof] of proofs)
       if (!this.#line.some((one) => this.#proofFor(one) === proof)) proofs.delete(type);
-    for (const [type, at] of glitches)
-      if (!this.#line.some(({ position }) => position < at)) glitches.delete(type);
     const first = this.#firstDue();
     const step = first === undefined ? "over" : this.#stepFor(first);
     if (typeof step === "string" || this.#due.has(step.webhooks[0]!.position)) return step;
@@ -122,7 +112,6 @@ export class Round {
     this.#left.add(webhook.position);
     if (!isApplied || !hasFailed(webhook)) return;
     if (webhook.position < (this.#recovered ?? Infinity)) this.#recovered = webhook.position;
-    if (this.#proofFor(webhook) !== undefined) this.#parts.glitches.set(webhook.type, webhook.position);
   }
 
   /** A webhook has worked on trial. */
@@ -149,16 +138,11 @@ export class Round {
   }
 
   /** A webhook has failed, and rests for `dueInMs`. */
-  failed({ position, type }: StoredWebhook, state: FailedState, dueInMs: number): void {
+  failed({ position }: StoredWebhook, state: FailedState, dueInMs: number): void {
     this.#line = this.#line.map((one) => (one.position === position ? { ...one, state, dueInMs } : one));
     this.#due.delete(position);
     this.#failed.add(position);
-    const { proofs, glitches } = this.#parts;
-    for (const { failedSince } of proofs.values()) failedSince.add(position);
-    // It has failed again, so it may share the cause of a bad event of its own type.
-    const at = glitches.get(type) ?? position;
-    if (at < position && this.#line.some((one) => one.type === type && one.position < at))
-      glitches.delete(type);
+    for (const { failedSince } of this.#parts.proofs.values()) failedSince.add(position);
   }
 
   /** The resting webhooks to make due at the end, because an earlier one has recovered. */
@@ -197,7 +181,6 @@ export class Round {
       );
       return {
         webhooks: [webhook, ...(end < 0 ? later : later.slice(0, end))],
-        isAhead: false,
         isTrial: false,
         isExcused: false,
       };
@@ -208,16 +191,9 @@ export class Round {
     if (before !== undefined) return this.#stepFor(before);
     return {
       webhooks: [webhook],
-      isAhead: true,
-      isTrial: !this.#followsGlitch(webhook, awaited),
+      isTrial: true,
       isExcused: awaited.some(({ state }) => state === "blocking"),
     };
-  }
-
-  /** Whether a glitch of its type has overtaken all these already. Another trial would only show that again. */
-  #followsGlitch({ type, position }: StoredWebhook, awaited: Line): boolean {
-    const at = this.#parts.glitches.get(type);
-    return at !== undefined && at < position && awaited.every((one) => one.position < at);
   }
 
   /** The earlier webhooks that must be applied, or fail once more, before this one commits. */

@@ -4,7 +4,7 @@ import { groupBy } from "../../util/group-by.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { LineRun, type RunEnd } from "./line-run.ts";
 import { longestWaits, type Line } from "./order-rule.ts";
-import { noEvidence, Round, type Evidence, type Step } from "./round.ts";
+import { Round, type Proofs, type Step } from "./round.ts";
 import { reschedule } from "../../store/queue/reschedule.ts";
 
 /** What the rounds need of a worker. */
@@ -23,14 +23,14 @@ interface Hand {
   readonly open: Map<bigint, TakenMessage>;
 }
 
-const mostKeys = 1_000;
+const mostProofs = 1_000;
 
 /** Carries out a `Round` for each key of which a worker has taken webhooks. */
 export class StoredLines {
   readonly #context: LaneContext;
   readonly #sources: readonly string[];
   readonly #feed: Feed;
-  readonly #evidence = new Map<string, Evidence>();
+  readonly #proofs = new Map<string, Proofs>();
   readonly #rounds = new Set<Promise<void>>();
   /** Collects the first runs of all keys, so that they reach the lanes in the order of arrival. */
   #firstRuns: Map<TakenMessage, LineRun> | undefined;
@@ -74,12 +74,12 @@ export class StoredLines {
     const { store, settings } = this.#context;
     const hand: Hand = { anchor: taken[0]!, open: new Map(taken.map((one) => [BigInt(one.position), one])) };
     const key = tenantKeyOf(hand.anchor)!;
-    const evidence = this.#evidence.get(key) ?? noEvidence();
-    this.#evidence.delete(key);
+    const proofs = this.#proofs.get(key) ?? (new Map() as Proofs);
+    this.#proofs.delete(key);
     const round = new Round({
       line,
       due: [...hand.open.keys()],
-      ...evidence,
+      proofs,
       waits: longestWaits(settings.retry),
       now: () => performance.now(),
     });
@@ -94,8 +94,8 @@ export class StoredLines {
       this.#warn(error);
     }
     // Another process may have applied their webhooks.
-    if (this.#evidence.size >= mostKeys) this.#evidence.clear();
-    if (evidence.proofs.size + evidence.glitches.size > 0) this.#evidence.set(key, evidence);
+    if (this.#proofs.size >= mostProofs) this.#proofs.clear();
+    if (proofs.size > 0) this.#proofs.set(key, proofs);
     for (const one of new Set([...hand.open.values(), hand.anchor])) this.#feed.release(one, isHindered);
   }
 

@@ -1,7 +1,7 @@
 // Plays a history with the product's rule, its backoff and its answers to senders. Only the database, the clock and the breaker are modelled.
 import { limits } from "../../../src/inbox/limits.ts";
 import { longestWaits, type mustWait } from "../../../src/inbox/stored-webhooks/order-rule.ts";
-import { noEvidence, type Round, type Step } from "../../../src/inbox/stored-webhooks/round.ts";
+import type { Proofs, Round, Step } from "../../../src/inbox/stored-webhooks/round.ts";
 import { retryPolicies, type RetryPolicies } from "../../../src/queue/retry.ts";
 import { copyWaitMs, waitAfter, type Cause } from "../../../src/queue/wait-after.ts";
 import { columnsOf, type StoredWebhook, type WebhookState } from "../../../src/store/queue/webhook-state.ts";
@@ -51,7 +51,7 @@ export class Model {
   readonly #rows: (Row | undefined)[] = [];
   readonly #failedInARow = new Set<number>();
   readonly #haveRun = new Set<number>();
-  #evidence = noEvidence();
+  #proofs: Proofs = new Map();
   #now = 0;
   #arrived = 0;
   #runs = 0;
@@ -72,7 +72,7 @@ export class Model {
       const at = Math.min(workAt, this.#arrivalAt());
       if (at === Infinity) break;
       if (dueAt > this.#now) this.#see("idle");
-      if (host === "schedule" && at > this.#now) this.#evidence = noEvidence();
+      if (host === "schedule" && at > this.#now) this.#proofs = new Map();
       this.#now = Math.max(this.#now, at);
       if (this.#arrivalAt() <= this.#now) this.#receive(this.#arrived++);
       else this.#work();
@@ -126,7 +126,7 @@ export class Model {
     if (fails) this.#failedInARow.add(webhook);
     else if (as !== "trial") this.#failedInARow.clear();
     if (++this.#runs === afterRuns && event === "restart") {
-      this.#evidence = noEvidence();
+      this.#proofs = new Map();
       this.#see("restart");
     }
     if (this.#runs === (event === "cause ends" ? afterRuns : lastRun)) {
@@ -163,14 +163,14 @@ export class Model {
 
   /** Plays a round for the due webhooks after this one. */
   #work(after = -1): void {
-    const [line, evidence] = [this.#line(), this.#evidence];
+    const [line, proofs] = [this.#line(), this.#proofs];
     const due = line
       .filter((one) => one.dueInMs === 0 && one.position > after)
       .map(({ position }) => position);
     const round = new this.#rule.Round({
       line,
       due,
-      ...evidence,
+      proofs,
       waits: longestWaits(this.#retry),
       now: () => this.#now,
     });
@@ -185,7 +185,7 @@ export class Model {
           this.#rows[Number(webhook.position)] = undefined;
           round.left(webhook, true);
         }
-        if (evidence !== this.#evidence) return;
+        if (proofs !== this.#proofs) return;
         if (cause !== undefined) break;
       }
     for (const position of round.toWake()) this.#rows[Number(position)]!.dueAt = this.#now;

@@ -107,24 +107,6 @@ export const promises = {
       return !tried.has(one) && tried.add(one);
     });
   },
-
-  "glitches of a type that come one by one behind a bad event need one trial in a service": (
-    { types, fails, host },
-    seen,
-  ) => {
-    if (host === "schedule" || !/^x[^x]*$/.test(fails)) return true;
-    const isAlone = (webhook: number): boolean =>
-      upTo(webhook).every(
-        (one) => one === 0 || indexOf(seen, "applied", one) < indexOf(seen, "failed", webhook),
-      );
-    const tried = seen
-      .slice(0, indexOf(seen, "restart"))
-      .filter(({ what, webhook }) => what === "rolled back" && fails[webhook] === "g" && isAlone(webhook))
-      // Only a failed request is known to be a first failure.
-      .filter(({ webhook }) => indexOf(seen, "failed", webhook) < indexOf(seen, "stored", webhook))
-      .map(({ webhook }) => types[webhook]);
-    return new Set(tried).size === tried.length;
-  },
 } satisfies Record<string, Check>;
 
 /** Plays histories until one breaks one of these promises, and describes it. */

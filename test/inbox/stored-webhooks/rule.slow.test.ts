@@ -42,10 +42,6 @@ const faults: Record<keyof typeof promises, readonly [right: string, wrong: stri
     'one.state === "overtaken" && one.type !== type',
     "false",
   ],
-  "glitches of a type that come one by one behind a bad event need one trial in a service": [
-    "!this.#followsGlitch(webhook, awaited)",
-    "true",
-  ],
 };
 
 async function ruleWith(right: string, wrong: string): Promise<Rule> {
