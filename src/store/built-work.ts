@@ -90,6 +90,8 @@ export class WorkWatch {
   /** Call it once, when the handler has settled. */
   close(): void {
     this.isOpen = false;
+    // This closure would keep all variables of the handler's call alive.
+    this.onCall = undefined;
     if (!this.#follows || --watching.followers > 0 || watching.willRest) return;
     // The next handler of a shared transaction begins before the tick.
     watching.willRest = true;

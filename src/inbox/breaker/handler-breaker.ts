@@ -84,8 +84,9 @@ export class HandlerBreaker implements Learner {
     );
   }
 
-  applied(digest: string): void {
+  applied(digest: string, type?: string): void {
     this.#appliedAt = this.#now();
+    if (type !== undefined) this.types.applied(type, this.#appliedAt);
     this.#hasApplied = true;
     this.#breaker.succeeded(digest);
     this.hasRefused &&= this.isOpen;
@@ -178,10 +179,8 @@ export class HandlerBreakers {
   }
 
   applied({ source, digest, message, pending }: Item): void {
-    this.of(source).types.applied(message.type ?? "", performance.now());
-    const apply = (): void => this.of(source).applied(digest);
-    apply();
-    this.memory.note(source, "succeeded", apply);
+    this.of(source).applied(digest, message.type ?? "");
+    this.memory.note(source, "succeeded", () => this.of(source).applied(digest));
     if (pending?.wasSpared === true) this.#recovered++;
   }
 

@@ -6,7 +6,6 @@ import type { BuiltStatement } from "../../store/statement.ts";
 import { isThenable } from "../../util/is-thenable.ts";
 import { within } from "../../util/within.ts";
 import { shortWaitMs } from "../attempt/key-turn.ts";
-import { LastConnection } from "../attempt/last-connection.ts";
 import { obstacles } from "../sharing/handler-profile.ts";
 import { callAround } from "./around.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
@@ -46,16 +45,14 @@ export const mustRunAlone: unique symbol = Symbol("must run alone");
  */
 export async function callHandler<Subject>(
   context: LaneContext,
-  { tx, interrupt, statements, turns, callbacks, way, profile, inHand, end }: Stage,
+  { tx, interrupt, statements, turns, callbacks, way, profile, inHand, surroundings }: Stage,
   { handler, subject, item, first, outbox, turn }: HandlerCall<Subject>,
 ): Promise<unknown> {
   const { orm, around, log, transactions } = context.settings;
   const unasked = way.plain !== undefined;
   const mayOverlap = transactions === "shared";
   const use = unasked ? "refused" : mayOverlap ? "watched" : "free";
-  const borrow = (): void =>
-    end && LastConnection.of(context.store).borrow(end, log, (error) => interrupt.end(error));
-  const onBorrow = (pool?: object): void => void (isLanePool(context, pool) && borrow());
+  const { onBorrow } = surroundings;
   const sealed = new SealedTx({ transaction: tx, outbox, log, turns, turn, use, onBorrow });
   const isBatch = Array.isArray(subject);
   const tenant = isBatch ? anyTenant(subject as readonly Message[]) : (subject as Message).tenant;
@@ -75,7 +72,7 @@ export async function callHandler<Subject>(
   watch.onBorrow = onBorrow;
   watch.onPoolUse = context.dropped.watchOf(context.store.driver.pool);
   if (way.shared && item !== undefined) watch.onCall = (answer) => void giveWayTo(answer, watch, interrupt);
-  const own = new RunningHandler({ tx: sealed, orm, log, afterCommit, borrow, end });
+  const own = new RunningHandler(surroundings, sealed, afterCommit);
   const isFollowed = watch.follows || orm !== undefined;
   const run = (db: unknown): unknown => watch.run(() => callAsTask(own, isFollowed, () => runWith(db)));
   const runWith = (db: unknown): unknown => {
@@ -173,10 +170,6 @@ function runAlone(run: RunningHandler): typeof mustRunAlone {
   run.finish("failed");
   return mustRunAlone;
 }
-
-/** Whether handlers run on this pool. `undefined` stands for the pool of their ORM. */
-const isLanePool = ({ store: { lanePool, driver } }: LaneContext, pool: object | undefined): boolean =>
-  pool === undefined ? lanePool !== undefined : pool === (lanePool ?? driver).pool;
 
 /**
  * A handler's call of the inbox runs in another transaction, and may need a row that a neighbour in this shared one has locked. PostgreSQL

@@ -18,6 +18,7 @@ import { Blame } from "../failure/blame.ts";
 import type { Interrupt } from "./interrupt.ts";
 import type { Readable, Unreadable } from "../attempt/read-payloads.ts";
 import type { TransactionEnd } from "../attempt/transaction-end.ts";
+import { surroundingsOf, type Surroundings } from "./surroundings.ts";
 import { sendEffects, sent } from "./send-effects.ts";
 import { sendResults } from "./send-results.ts";
 import { superviseOrm } from "./supervise-orm.ts";
@@ -60,14 +61,18 @@ export interface Stage {
   readonly way: Way;
   readonly profile: HandlerProfile;
   readonly inHand: InHand | undefined;
-  /** Missing if the transaction never commits. */
-  readonly end?: TransactionEnd | undefined;
+  readonly surroundings: Surroundings;
 }
 
 /** Runs the handlers of a batch. Throws a `Blame` for the first that fails. */
 export async function runHandlers(
   context: LaneContext,
-  { tx, interrupt, end, way = ownWay }: Pick<Stage, "tx" | "interrupt" | "end"> & { readonly way?: Way },
+  {
+    tx,
+    interrupt,
+    end,
+    way = ownWay,
+  }: Pick<Stage, "tx" | "interrupt"> & { readonly way?: Way; readonly end?: TransactionEnd },
   readable: Readable,
 ): Promise<Ran> {
   const statements: SentStatement[] = [];
@@ -89,7 +94,7 @@ export async function runHandlers(
     way,
     profile,
     inHand: inHandOf(context, items),
-    end,
+    surroundings: surroundingsOf(context, end, interrupt),
   };
   try {
     let done: Done;

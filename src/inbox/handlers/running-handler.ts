@@ -1,23 +1,12 @@
 import { ignore, InboxError } from "../../errors.ts";
-import type { Log } from "../../observe/log.ts";
 import { outsideScope, tasks } from "../../orm/handler-scope.ts";
 import { currentTask, inTask, type HandlerRun, type Task } from "../../orm/handler-task.ts";
-import type { Orm } from "../../orm/orm.ts";
 import { withoutWatch } from "../../store/built-work.ts";
 import { isThenable } from "../../util/is-thenable.ts";
-import type { TransactionEnd } from "../attempt/transaction-end.ts";
 import type { SealedTx } from "./sealed-tx.ts";
+import type { Surroundings } from "./surroundings.ts";
 
-export interface RunningHandlerParts {
-  readonly tx: SealedTx;
-  readonly orm: Orm | undefined;
-  readonly log: Log;
-  readonly afterCommit: (callback: () => unknown) => void;
-  /** Tells `LastConnection` that the handler may wait for a second connection. */
-  readonly borrow: () => void;
-  /** Missing if the transaction never commits, as in a dry run. */
-  readonly end: TransactionEnd | undefined;
-}
+type AfterCommit = HandlerRun["afterCommit"];
 
 const lacksOrm =
   "A handler used a joined client, but its consumer has no orm, so the client cannot join the transaction. Give the consumer orm: () => client.";
@@ -28,26 +17,27 @@ const tooLate =
   "A handler's work used a joined client or afterCommit after that handler was rolled back. The call was not run. " +
   "Await it in the handler, or start work that must outlive the handler with detached(…).";
 
-/** One call of a handler. See `HandlerRun`. */
-export class RunningHandler implements HandlerRun {
+/** One call of a handler, which is also its first task. */
+export class RunningHandler implements HandlerRun, Task {
+  readonly run: HandlerRun = this;
+  readonly tx: SealedTx;
   openTransactions = 0;
   /** How many calls of joined clients have come right after the handler had settled. */
   late = 0;
-  readonly #parts: RunningHandlerParts;
+  readonly #surroundings: Surroundings;
+  readonly #afterCommit: AfterCommit;
   #result: "succeeded" | "failed" | undefined;
 
-  constructor(parts: RunningHandlerParts) {
-    this.#parts = parts;
+  constructor(surroundings: Surroundings, tx: SealedTx, afterCommit: AfterCommit) {
+    this.#surroundings = surroundings;
+    this.tx = tx;
+    this.#afterCommit = afterCommit;
   }
 
   get state(): HandlerRun["state"] {
-    const { end } = this.#parts;
+    const { end } = this.#surroundings;
     if (this.#result === undefined) return end?.outcome === undefined ? "running" : "rolled-back";
     return this.#result === "failed" || end === undefined ? "rolled-back" : (end.outcome ?? "ended");
-  }
-
-  get tx(): SealedTx {
-    return this.#parts.tx;
   }
 
   get ormTransaction(): object | undefined {
@@ -60,7 +50,7 @@ export class RunningHandler implements HandlerRun {
   }
 
   admit(source: object): void {
-    const { orm } = this.#parts;
+    const { orm } = this.#surroundings;
     if (orm?.source !== source) throw this.refuse(orm === undefined ? lacksOrm : otherClient);
     if (this.tx.ended) this.late++;
   }
@@ -70,8 +60,8 @@ export class RunningHandler implements HandlerRun {
   }
 
   afterCommit(callback: () => unknown): void {
-    const { afterCommit, log } = this.#parts;
-    if (!this.tx.ended) return afterCommit(callback);
+    const { log } = this.#surroundings;
+    if (!this.tx.ended) return this.#afterCommit(callback);
     // Most callers do not await `afterCommit`, so an error would end their process.
     this.untilCommitted()
       .then(callback, ignore)
@@ -81,18 +71,18 @@ export class RunningHandler implements HandlerRun {
   }
 
   async untilCommitted(): Promise<void> {
-    const { end } = this.#parts;
+    const { end } = this.#surroundings;
     if (end !== undefined && this.#result !== "failed")
       await new Promise<void>((resolve) => end.onEnd(resolve));
     if (this.state === "committed") return;
     // Nobody may await the call, and then only the log says that it did not run.
-    if (!this.tx.isAbandoned) this.#parts.log.repeated("warn", "late joined call", tooLate);
+    if (!this.tx.isAbandoned) this.#surroundings.log.repeated("warn", "late joined call", tooLate);
     throw new InboxError("transaction-sealed", tooLate);
   }
 
   detach<T>(work: () => T): T {
     const result = detach(work);
-    if (result instanceof Promise && !this.tx.ended) this.#parts.borrow();
+    if (result instanceof Promise && !this.tx.ended) this.#surroundings.borrow();
     return result;
   }
 }
@@ -101,8 +91,7 @@ export class RunningHandler implements HandlerRun {
 export const detach = <T>(work: () => T): T => withoutWatch(() => outsideScope(work));
 
 /** Calls a handler as the first task of its run. `isFollowed`: whether Node's promise hooks are on for it anyway. */
-export function callAsTask(run: HandlerRun, isFollowed: boolean, handler: () => unknown): unknown {
-  const task: Task = { run };
+export function callAsTask(task: Task, isFollowed: boolean, handler: () => unknown): unknown {
   const outer = tasks.unfollowed;
   const follows = isFollowed || tasks.areWanted || currentTask() !== undefined;
   tasks.unfollowed = follows ? undefined : task;

@@ -45,7 +45,8 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   #abandoned = false;
   #late = 0;
   #savepoints: Savepoints | undefined;
-  readonly #writes = new HandlerWrites();
+  /** A handler that only returns statements needs none. */
+  #madeWrites: HandlerWrites | undefined;
   /** How many statements that the ORM has sent itself have no answer yet, and who waits for that. */
   #ofOrm = 0;
   #onOrmIdle: (() => void) | undefined;
@@ -177,6 +178,10 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     this.#parts.log.repeated("warn", "outside read", readsOutside);
   }
 
+  get #writes(): HandlerWrites {
+    return (this.#madeWrites ??= new HandlerWrites());
+  }
+
   get #ownSavepoints(): Savepoints {
     return (this.#savepoints ??= new Savepoints(this.#parts.outbox, this.#writes));
   }
@@ -258,7 +263,8 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   /** An error that fails the message even if the handler has caught it. */
   get fault(): InboxError | undefined {
     return (
-      this.#fault ?? (this.#writes.hasLostOne ? new InboxError("handler-failed", undidNeighbour) : undefined)
+      this.#fault ??
+      (this.#madeWrites?.hasLostOne === true ? new InboxError("handler-failed", undidNeighbour) : undefined)
     );
   }
 
