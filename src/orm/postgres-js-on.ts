@@ -10,6 +10,8 @@ export interface Query extends PromiseLike<unknown> {
   readonly strings: readonly string[];
   readonly args: readonly unknown[];
   readonly options: object;
+  /** The queries of `sql.batch`, since version 4. */
+  readonly parts?: readonly Query[];
   readonly streaming?: boolean;
   readonly cursorRows?: number;
   readonly cursorFn?: (rows: readonly unknown[]) => unknown;
@@ -24,6 +26,7 @@ export interface Query extends PromiseLike<unknown> {
 export interface PostgresJs {
   (first: unknown, ...rest: readonly unknown[]): object;
   unsafe(text: string, ...rest: readonly unknown[]): object;
+  readonly batch?: (queries: unknown) => object;
   readonly CLOSE?: object;
 }
 
@@ -72,6 +75,7 @@ export function postgresJsOn(client: PostgresJs, tx: Queries): PostgresJs {
   return Object.assign(sql, {
     unsafe,
     savepoint,
+    ...(client.batch && { batch: (queries: unknown) => redirected(client.batch!(queries)) }),
     file: (path: string, ...rest: readonly unknown[]) => unsafe(readFileSync(path, "utf8"), ...rest),
     notify: (channel: string, payload: unknown) =>
       unsafe("select pg_notify($1, $2)", [channel, String(payload)]).execute(),
@@ -83,6 +87,7 @@ export const isQuery = (value: unknown): value is Query => value instanceof Prom
 
 /** Runs a copy of the query on the transaction's connection. A cursor reads all rows at once, so that its loop may send statements. */
 export async function runQuery(client: PostgresJs, tx: Queries, query: Query): Promise<void> {
+  if (query.parts) return runBatch(client, tx, query);
   if (query.streaming === true)
     throw new InboxError(
       "invalid-handler",
@@ -101,6 +106,19 @@ export async function runQuery(client: PostgresJs, tx: Queries, query: Query): P
   for (let at = 0; query.cursorFn !== undefined && at < answer.length; at += size)
     if ((await query.cursorFn(answer.slice(at, at + size))) === client.CLOSE) break;
   query.resolve(answer);
+}
+
+/** Runs the queries of a batch in order. A failure aborts the transaction, as it does in `sql.begin`. */
+async function runBatch(client: PostgresJs, tx: Queries, batch: Query): Promise<void> {
+  const parts = batch.parts!;
+  const results = Promise.all(parts);
+  results.catch(ignore);
+  for (const [index, part] of parts.entries())
+    await runQuery(client, tx, part).catch((error: Error) => {
+      for (const unsettled of parts.slice(index)) unsettled.reject(error);
+      throw Object.assign(error, { index });
+    });
+  batch.resolve(await results);
 }
 
 /** Whether a value comes from `sql(name)`. It goes by the shape, because a minifier renames the class. */

@@ -56,7 +56,14 @@ function joinPool(pool: Pool, source: object): Pool {
   const connect = routed("connect", (task, args) => {
     if (args.length > 0)
       throw task.run.refuse("In a handler, call connect() of a joined client without a callback.");
-    return Promise.resolve({ ...pgClientOn(connectionOf(task), true), release: ignore, ofInbox: true });
+    // Drizzle 1 listens for errors of the connection. The inbox handles those.
+    const events = { on: ignore, off: ignore, removeListener: ignore };
+    return Promise.resolve({
+      ...pgClientOn(connectionOf(task), true),
+      ...events,
+      release: ignore,
+      ofInbox: true,
+    });
   });
   return new Proxy(pool, standingIn({ query, connect }));
 }

@@ -63,6 +63,7 @@ export function joinPostgresJs(sql: PostgresJs, source: object = sql): PostgresJ
   const members: Record<string, Method> = {
     unsafe: (...args) => routedQuery(plain("unsafe", args)),
     file: (...args) => routedQuery(plain("file", args), args[0] as string),
+    ...(sql.batch && { batch: (...args: unknown[]) => routedQuery(plain("batch", args)) }),
     notify: routed("notify", (task, args) => (Reflect.get(sqlOf(task), "notify") as Method)(...args)),
     begin: routed("begin", (outer, args) =>
       inNestedTransaction(outer, typeof args[0] === "string" ? args[0] : "", (task) => {

@@ -17,7 +17,7 @@ interface Client {
   readonly _engine: object;
   readonly _engineConfig?: { readonly transactionOptions?: Options };
   /** Gets each call before the extensions do. */
-  _request(request: { readonly transaction?: object | undefined }): unknown;
+  _request(request: { readonly transaction?: object | undefined; readonly args?: unknown }): unknown;
   _createPrismaPromise(send: (transaction?: object) => Promise<void>): PromiseLike<unknown>;
 }
 
@@ -36,6 +36,9 @@ export function joinPrisma(given: Client): Client {
     // Prisma batches only calls with the same transaction, so a page's `findUnique` never travels with a handler's.
     const inHandler = (task: Task): unknown => {
       const { run, calls } = task;
+      // Prisma gives a nested write its own transaction, because it can fail halfway without an SQL error.
+      if (calls === undefined && isNestedWrite(request.args))
+        return nest(task, self, [() => self._request(request), { isolationLevel: "ReadCommitted" }]);
       const transaction = (task.prismaTransaction ??= transactionOf(run.ormTransaction as Client));
       if (transaction === undefined) throw run.refuse("joined does not know this version of Prisma.");
       const answer = self._request({ ...request, transaction });
@@ -54,6 +57,25 @@ export function joinPrisma(given: Client): Client {
   });
   return given;
 }
+
+const relationWrites =
+  "create createMany connect connectOrCreate disconnect update updateMany upsert delete deleteMany".split(
+    " ",
+  );
+
+const writesRelation = (field: unknown): boolean =>
+  typeof property(field, "set") === "object" ||
+  relationWrites.some((name) => property(field, name) !== undefined);
+
+/** Whether a call's arguments also write related rows. A JSON value may look the same, which only costs a savepoint. */
+const isNestedWrite = (args: unknown): boolean =>
+  ["data", "create", "update"].some((name) => {
+    const fields = property(args, name);
+    return typeof fields === "object" && fields !== null && Object.values(fields).some(writesRelation);
+  });
+
+const property = (value: unknown, name: string): unknown =>
+  (value as Record<string, unknown> | null | undefined)?.[name];
 
 /** Returns Prisma's description of the interactive transaction that a client is in, if any. */
 function transactionOf(client: Client): object | undefined {

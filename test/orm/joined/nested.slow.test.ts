@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import type pg from "pg";
+import type { Sql } from "postgres-4";
 import { ignore } from "../../../src/errors.ts";
 import { afterCommit, joined } from "../../../src/joined.ts";
 import { fail, openScene } from "./scene.ts";
@@ -35,4 +37,56 @@ test("a branch that goes on after its $transaction has failed writes nothing", a
     await assert.rejects(branch!, /rolled back/);
   });
   assert.deepEqual([outcome, await takeRows()], ["applied", []]);
+});
+
+for (const name of ["Prisma 7", "Prisma 6"])
+  test(`${name}: a nested write whose error is caught leaves nothing behind`, async (t) => {
+    const { handle, orm, pool } = await openScene(t, name, joined);
+    const plain = pool as pg.Pool;
+    await plain.query(
+      "create table account (id text primary key, balance int default 0); create table transfer (id text primary key, account_id text)",
+    );
+    const { account } = orm as { account: Record<"create" | "update", (args: object) => Promise<unknown>> };
+    const missing = { id: "missing" };
+    const outcome = await handle(async () => {
+      await Promise.all(
+        ["a", "b"].map((id) => account.create({ data: { id, transfers: { create: { id } } } })),
+      );
+      await assert.rejects(account.create({ data: { id: "c", transfers: { connect: missing } } }), {
+        code: "P2018",
+      });
+      const data = { balance: 100, transfers: { update: { where: missing, data: missing } } };
+      await assert.rejects(account.update({ where: { id: "a" }, data }), { code: "P2025" });
+    });
+    const { rows } = await plain.query("select id, balance from account order by id");
+    assert.deepEqual([outcome, rows], ["applied", ["a", "b"].map((id) => ({ id, balance: 0 }))]);
+  });
+
+test("a batch of postgres.js commits and rolls back with its handler", async (t) => {
+  const { handle, orm, takeRows } = await openScene(t, "postgres.js 4", joined);
+  const write = (sql: Sql, ...ids: string[]) =>
+    sql.batch(ids.map((id) => sql`insert into orders values (${id}) returning id`));
+  async function everyWay(db: unknown) {
+    assert.deepEqual((await write(orm as Sql, "a", "b")).flat(), [{ id: "a" }, { id: "b" }]);
+    await write(db as Sql, "c");
+    await (orm as Sql).begin((sql) => write(sql as never, "d"));
+    await assert.rejects(
+      (orm as Sql).begin((sql) => write(sql as never, "e", "a", "f")),
+      { code: "23505", index: 1 },
+    );
+  }
+  assert.match(await handle((_, { db }) => everyWay(db).then(fail)), /midway/);
+  assert.deepEqual(await takeRows(), []);
+  assert.deepEqual([await handle((_, { db }) => everyWay(db)), await takeRows()], ["applied", [..."abcd"]]);
+});
+
+test("a joined pool's connection takes the error listener that Drizzle 1 adds", async (t) => {
+  const { handle, orm, takeRows } = await openScene(t, "Drizzle on pg", joined);
+  const outcome = await handle(async () => {
+    const client = await (orm as { session: { client: pg.Pool } }).session.client.connect();
+    client.on("error", ignore);
+    await client.query("insert into orders values ('a')");
+    client.off("error", ignore);
+  });
+  assert.deepEqual([outcome, await takeRows()], ["applied", ["a"]]);
 });
