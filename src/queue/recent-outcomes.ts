@@ -35,11 +35,12 @@ export class RecentOutcomes {
   #begun = false;
   #hinderedAt = -Infinity;
   #elsewhereAt = -Infinity;
-  readonly #startedAt: number;
+  /** When this process started, or a new message last failed in it. An earlier success may be that of the previous release. */
+  #suspectSince: number;
 
   constructor(now = (): number => performance.now()) {
     this.#now = now;
-    this.#startedAt = now();
+    this.#suspectSince = now();
   }
 
   /** Returns true if the consumer was failing and no longer is. */
@@ -52,8 +53,7 @@ export class RecentOutcomes {
   lastApplied(agoMs: number): boolean {
     const at = this.#now() - agoMs;
     const isOwn = this.#recent.some((one) => one.failures === 0 && at < one.at + ownSuccessMs);
-    // A success before the start may be that of the previous release.
-    if (!isOwn && at > this.#startedAt) this.#elsewhereAt = at;
+    if (!isOwn) this.#elsewhereAt = at;
     return this.#ends();
   }
 
@@ -115,6 +115,7 @@ export class RecentOutcomes {
     const identity = message && JSON.stringify([message.tenant, message.producer, message.id]);
     const known = identity === undefined ? undefined : this.#recent.find((one) => one.identity === identity);
     if (known === undefined) {
+      if (failures > 0 && !isRetry) this.#suspectSince = this.#now();
       this.#recent.push({
         identity: failures === 0 ? undefined : identity,
         failures,
@@ -138,7 +139,8 @@ export class RecentOutcomes {
   }
 
   #isFailing(atMost: number): boolean {
-    return this.#failsHere(atMost) && (this.#now() - this.#elsewhereAt > maxAgeMs || this.#failsOnNew());
+    const worksElsewhere = this.#elsewhereAt > Math.max(this.#suspectSince, this.#now() - maxAgeMs);
+    return this.#failsHere(atMost) && (!worksElsewhere || this.#failsOnNew());
   }
 
   #failsOnNew(): boolean {

@@ -91,9 +91,23 @@ test("retries alone are not failing while other processes apply messages, but th
   assert.equal(recent.failing(), undefined);
   assert.equal(recent.failing(true), error, "an open breaker always counts");
   assert.deepEqual(
-    [20, 21, 22].map((id) => recent.failed(message(id), error)),
-    [false, false, true],
+    [20, 21, 22].map((id) => {
+      recent.failed(message(id), error);
+      now++;
+      recent.lastApplied(0);
+      return recent.failing();
+    }),
+    [undefined, undefined, error],
   );
+});
+
+test("the last success of a replaced replica does not excuse a broken release", () => {
+  let now = 0;
+  const recent = new RecentOutcomes(() => now);
+  now = 60_000;
+  for (let i = 0; i < 3; i++) recent.failed(message(1), error);
+  recent.lastApplied(30_000);
+  assert.equal(recent.failing(), error);
 });
 
 test("a success from before the start of the process does not count", () => {
