@@ -13,42 +13,51 @@ import { historyOfMessages } from "../store/history/find-history.ts";
 import { keptBy } from "../store/retention/kept-by.ts";
 import { ifAllowed } from "./show-history.ts";
 
-/** An identity with its id, its producer, or both in quotes. */
-const quoted = ({ tenant, producer, id }: Identity): readonly Identity[] => [
-  { tenant, producer, id: JSON.stringify(id) },
-  { tenant, producer: JSON.stringify(producer), id },
-  { tenant, producer: JSON.stringify(producer), id: JSON.stringify(id) },
-];
+/** An identity with its id, its producer, or both in the usual encodings: in quotes, or in Kafka Connect's wrapper. */
+const usualForms = ({ tenant, producer, id }: Identity): readonly Identity[] =>
+  [
+    (payload: string): string => JSON.stringify(payload),
+    (payload: string): string => JSON.stringify({ schema: { type: "string", optional: false }, payload }),
+    (payload: string): string => JSON.stringify({ schema: { type: "string", optional: true }, payload }),
+  ].flatMap((encode) => [
+    { tenant, producer, id: encode(id) },
+    { tenant, producer: encode(producer), id },
+    { tenant, producer: encode(producer), id: encode(id) },
+  ]);
 
-/**
- * Returns the identity under which a consumer has stored a message, or else the given object. It finds values in quotes by their
- * digests. Other encodings need a scan, which it makes only if the consumer's module says that it decodes.
- */
-export async function storedIdentity(store: StoreCore, consumer: string, given: Identity): Promise<Identity> {
+/** Returns the identity under which a consumer has stored a message, or else the given object. It reads by digests, so it finds only `usualForms`. */
+export const storedIdentity = async (
+  store: StoreCore,
+  consumer: string,
+  given: Identity,
+): Promise<Identity> => (await byDigest(store, consumer, given)) ?? given;
+
+async function byDigest(store: StoreCore, consumer: string, given: Identity): Promise<Identity | undefined> {
   if (!decodes(store, consumer, "possible") || recordPlace(given.id) !== undefined) return given;
-  const likely = [given, ...quoted(given)];
+  const likely = [given, ...usualForms(given)];
   const digests = likely.map((one) => identityDigest(consumer, one));
   const kept = (await ifAllowed(historyOfMessages(store, digests))) ?? [];
   const known = [
     ...((await ifAllowed(knownDigests(store, digests))) ?? []),
     ...kept.map(({ row }) => row.digest),
   ];
-  const found = likely.find((_, at) => known.includes(digests[at]!));
-  if (found !== undefined || !decodes(store, consumer, "declared")) return found ?? given;
+  return likely.find((_, at) => known.includes(digests[at]!));
+}
+
+/** The identity to erase. It differs from the given one only if the consumer's module says that it decodes. Unusual encodings need a scan. */
+export async function declaredIdentity(
+  store: StoreCore,
+  consumer: string,
+  given: Identity,
+): Promise<Identity> {
+  const found = decodes(store, consumer, "declared") ? await byDigest(store, consumer, given) : given;
+  if (found !== undefined) return found;
   const filter = { consumer, tenant: given.tenant, producer: given.producer };
   const name =
     (await findNames(store, given.id, filter))[0] ??
     (await ifAllowed(historyNames(store, given.id, filter)))?.[0];
   return name === undefined ? given : { tenant: name.tenant, producer: name.producer, id: name.id };
 }
-
-/** The identity to erase. It differs from the given one only if the consumer's module says that it decodes. */
-export const declaredIdentity = async (
-  store: StoreCore,
-  consumer: string,
-  given: Identity,
-): Promise<Identity> =>
-  decodes(store, consumer, "declared") ? storedIdentity(store, consumer, given) : given;
 
 /** Returns a function that rethrows an error. It adds to `identity-unknown` if the consumer has the message under encoded values. */
 export const namingEncoded =
@@ -66,9 +75,8 @@ export const namingEncoded =
 export async function keptByDecoded(store: StoreCore, given: Identity): Promise<readonly string[]> {
   const found = await keptBy(store, given);
   if (found.length > 0) return found;
-  const own = await declaredIdentity(store, store.routes?.[0]?.consumer ?? "", given);
   const consumers = new Set<string>();
-  for (const identity of own === given ? quoted(given) : [own])
+  for (const identity of usualForms(given))
     for (const consumer of await keptBy(store, identity))
       if (decodes(store, consumer, "possible")) consumers.add(consumer);
   return [...consumers].sort();

@@ -11,7 +11,8 @@ import { onTestEnd } from "../support/cleanup.ts";
 
 const ann = { by: "ann", why: "a request" };
 const quoted = (text: string): string => JSON.stringify(text);
-const wrapped = (json: string, type = "string"): string => `{"schema":{"type":"${type}"},"payload":${json}}`;
+const wrapped = (json: string, type = "string"): string =>
+  `{"schema":{"type":"${type}","optional":false},"payload":${json}}`;
 
 /** A consumer with a history, which rejects the payload `bad`. `admin` does not know its module, and `own` does. */
 async function customers(t: TestContext, decodeJsonValues: boolean) {
