@@ -1,16 +1,24 @@
+import { parseJson } from "../util/parse-json.ts";
 import type { Message } from "./message.ts";
 
-/** RabbitMQ keeps a dead letter's first routing key in a table. A message's headers are texts, so the source copies the key to this one. */
-export const firstRoutingKeyHeader = "x-first-death-routing-key";
-
-/** Matches that header, and those of Spring and Kafka Connect, such as `kafka_dlt-original-topic` and `x-original-routingKey`. */
+/** Matches the headers that our RabbitMQ source, Spring, Quarkus and Kafka Connect add, such as `kafka_dlt-original-topic`. */
 const namesFormerTopic =
-  /(?:original|first-death)[-_.]?(?:topic|subject|routing[-_]?key)$|^__connect\.errors\.topic$/i;
+  /(?:original|st-death|dead-letter)[-_.]?(?:topic|subject|routing[-_]?key)$|^__connect\.errors\.topic$/i;
 
-/** Returns the topics that a dead letter had before, if its type is its current topic. It has then lost its own type. */
+/** Whether a queue or topic is named like one for dead letters, such as `orders.dlq`. */
+export const isDeadLetterName = (name = ""): boolean =>
+  /(?:^|[^a-z])(?:dead(?:letters?)?|dl[qtx])(?![a-z])/i.test(name);
+
+/** A header that occurs several times has become a JSON list. */
+function valuesOf(text: string): readonly string[] {
+  const list = text.startsWith("[") ? parseJson(text) : undefined;
+  return Array.isArray(list) ? list.map(String) : [text];
+}
+
+/** Returns the topics that a message had before by its headers, if its type is its current topic. A dead letter has then lost its own type. */
 export function formerTopics({ type, origin, headers }: Message): readonly string[] {
   if (type === undefined || type !== origin?.topic) return [];
-  return Object.entries(headers).flatMap(([name, topic]) =>
-    topic !== "" && topic !== type && namesFormerTopic.test(name) ? topic : [],
-  );
+  return Object.entries(headers)
+    .flatMap(([name, text]) => (namesFormerTopic.test(name) ? valuesOf(text) : []))
+    .filter((topic) => topic !== "" && topic !== type);
 }

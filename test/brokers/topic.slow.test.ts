@@ -8,7 +8,7 @@ import { correction, releases, replayed } from "../history/using.ts";
 import { until } from "../support/wait.ts";
 import { clients, quickKafka, testTopic } from "./kafka/support.ts";
 import { testStream } from "./nats/support.ts";
-import { clientOf, testQueue } from "./rabbitmq/support.ts";
+import { clientOf, queueAt, testQueue } from "./rabbitmq/support.ts";
 
 const body = '{"id":"1","order":"17"}';
 
@@ -89,10 +89,12 @@ test("ignoring a message whose type is the name of its queue is logged", async (
 for (const [typing, expected] of [
   [{ typeFrom: "topic" }, { handled: [], kept: ["order.paid"] }],
   [{ typeHeader: "x-first-death-routing-key" }, { handled: ["order.paid"], kept: [] }],
+  [{ typeHeader: "x-last-death-routing-key" }, { handled: ["order.paid"], kept: [] }],
 ] as const)
-  test(`with ${Object.keys(typing)[0]}, RabbitMQ's dead letter under a new routing key is not lost`, async (t) => {
-    const dead = await testQueue(t);
-    if (dead === undefined) return;
+  test(`with a type from ${Object.values(typing).join()}, RabbitMQ's dead letter under a new routing key is not lost`, async (t) => {
+    const at = await testQueue(t);
+    if (at === undefined) return;
+    const dead = await queueAt(t, at, {}, `${at.queue}.dlq`);
     const expiring = {
       "x-message-ttl": 0,
       "x-dead-letter-exchange": "",

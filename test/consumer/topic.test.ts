@@ -78,12 +78,13 @@ for (const [form, handler] of Object.entries({
     const { open, admin, booked } = await releases(t);
     const from = captured(
       ["applied", "order.paid"],
-      ["spring", "failed", { "kafka_dlt-original-topic": "order.paid" }],
-      ["connect", "failed", { "__connect.errors.topic": "order.paid" }],
-      ["amqp", "failed", { "x-original-routingKey": "order.paid" }],
-      ["not ours", "failed", { "kafka_dlt-original-topic": "order.created" }],
+      ["spring", "dlt", { "kafka_dlt-original-topic": ["order.paid", "retry"] }],
+      ["connect", "dlt", { "__connect.errors.topic": "order.paid" }],
+      ["amqp", "dlt", { "x-original-routingKey": "order.paid" }],
+      ["copied header", "order.mailed", { "kafka_dlt-original-topic": "order.paid" }],
+      ["not ours", "dlt", { "kafka_dlt-original-topic": "order.created" }],
     );
-    const again = captured(["applied", "failed", { "kafka_dlt-original-topic": "order.paid" }]);
+    const again = captured(["applied", "dlt", { "kafka_dlt-original-topic": "order.paid" }]);
     for (const lines of [from, again]) {
       const orders = open({ orders: { format, handler } }).route("orders");
       await (
@@ -95,7 +96,7 @@ for (const [form, handler] of Object.entries({
     assert.match(kept[0]!.error, /published as "order.paid"/);
     for (const { id } of kept) await admin.decide("retry", id, decider);
     await open({
-      orders: { format, handler: byType({ failed: books("paid") }, { others: "ignore" }) },
+      orders: { format, handler: byType({ dlt: books("paid") }, { others: "ignore" }) },
     }).start(quietly);
     assert.deepEqual((await booked(4)).sort(), [
       "paid: amqp",
@@ -109,9 +110,8 @@ test("dead letters that cannot be told from other types are ignored with a warni
   const { open } = await releases(t);
   const warned: string[] = [];
   const warn = (text: string) => void warned.push(...(/"([^"]+)", which seems/.exec(text)?.slice(1) ?? []));
-  const ignore = ({ type }: Message) => type === "failed";
   const logger = { debug() {}, info() {}, error() {}, warn };
-  const orders = open({ orders: { format, handler: paid, ignore } }, { logger }).route("orders");
+  const orders = open({ orders: { format, handler: paid } }, { logger }).route("orders");
   const from = captured(
     ["1", "orders.dlq"],
     ["2", "order.deadline"],

@@ -399,7 +399,7 @@ testBothForms(
       },
     ];
     for (const [i, value] of thrown.entries()) {
-      const result = await inbox.process(message(`m${i}`), () => Promise.reject(value as Error));
+      const result = await inbox.process(message(`m${i}`), () => Promise.reject(value));
       assert.equal(result.outcome, "rejected", `thrown[${i}]: ${result.outcome} ${String(result.error)}`);
     }
     assert.equal((await quarantined()).length, thrown.length);

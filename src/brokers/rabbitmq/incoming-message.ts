@@ -1,5 +1,4 @@
 import type { RawDelivery } from "../../message/formats/format.ts";
-import { firstRoutingKeyHeader } from "../../message/former-topic.ts";
 import { property } from "../../message/property.ts";
 import { readKey } from "../message-key.ts";
 import type { AmqplibMessage } from "./amqplib.ts";
@@ -33,7 +32,7 @@ export function rawDelivery(
   warn: (text: string, cause: unknown) => void,
 ): RawDelivery {
   const { properties, body, routingKey } = message;
-  const headers = withFirstRoutingKey(properties["headers"]);
+  const headers = withFormerRoutingKeys(properties["headers"]);
   return {
     body,
     properties,
@@ -45,14 +44,19 @@ export function rawDelivery(
   };
 }
 
-function withFirstRoutingKey(headers: unknown): unknown {
+/** RabbitMQ keeps a dead letter's former routing keys in a table, but a message's headers are texts. */
+function withFormerRoutingKeys(headers: unknown): unknown {
   const deaths = property(headers, "x-death");
   if (!Array.isArray(deaths)) return headers;
   const queue = property(headers, "x-first-death-queue");
   // The newest entry comes first, but a message that dies in a queue again moves that queue's entry to the front.
   const first: unknown = deaths.findLast((death) => property(death, "queue") === queue) ?? deaths.at(-1);
-  const key = property(property(first, "routing-keys"), "0");
-  return typeof key === "string" ? { ...(headers as object), [firstRoutingKeyHeader]: key } : headers;
+  const keyOf = (death: unknown): unknown => property(property(death, "routing-keys"), "0");
+  return {
+    ...(headers as object),
+    "x-first-death-routing-key": keyOf(first),
+    "x-last-death-routing-key": keyOf(deaths[0]),
+  };
 }
 
 /** How often the message was returned to its queue. Only quorum queues count that. */

@@ -1,7 +1,7 @@
 import { ignore, InboxError } from "../../errors.ts";
 import { addNotes, notesOf } from "../../message/create-message.ts";
 import { errorToStore } from "../../message/error-text.ts";
-import { formerTopics } from "../../message/former-topic.ts";
+import { formerTopics, isDeadLetterName } from "../../message/former-topic.ts";
 import type { Message } from "../../message/message.ts";
 import { onlyReads } from "../../orm/only-reads.ts";
 import type { Item } from "../item.ts";
@@ -16,11 +16,16 @@ export const ignoresType = (handler: unknown, type: string | undefined): boolean
   !!type &&
   (handler as { [ignoresTypeOf]?: (type: string) => boolean } | undefined)?.[ignoresTypeOf]?.(type) === true;
 
-/** Returns the type that a dead letter has lost, if a `byType` ignores its new type and would have taken the old one. */
-export const lostType = (handler: unknown, message: Message): string | undefined =>
-  ignoresType(handler, message.type)
-    ? formerTopics(message).find((topic) => !ignoresType(handler, topic))
-    : undefined;
+/**
+ * Returns the type that a dead letter has lost, if a `byType` ignores its new type and would have taken the old one. Headers alone prove
+ * nothing, because a service may copy them to its own events.
+ */
+export function lostType(handler: unknown, message: Message): string | undefined {
+  const { type, origin } = message;
+  if (!ignoresType(handler, type) || !(isDeadLetterName(type) || isDeadLetterName(origin?.source)))
+    return undefined;
+  return formerTopics(message).find((topic) => !ignoresType(handler, topic));
+}
 
 /** Whether a handler is a `byType` that ignores this message. */
 export const ignoresMessage = (handler: unknown, message: Message): boolean =>

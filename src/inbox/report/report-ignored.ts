@@ -1,6 +1,6 @@
 import { addNotes } from "../../message/create-message.ts";
-import { formerTopics } from "../../message/former-topic.ts";
-import { wasIgnored } from "../handlers/ignoring.ts";
+import { formerTopics, isDeadLetterName } from "../../message/former-topic.ts";
+import { ignoresType, wasIgnored } from "../handlers/ignoring.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { warnOfSpelling } from "./warn-of-spelling.ts";
@@ -31,14 +31,15 @@ function warnOfSourceAsType({ settings, name }: LaneContext, { message: { type, 
   );
 }
 
-const deadLetterName = /(?:^|[^a-z])(?:dead(?:letters?)?|dl[qtx])(?![a-z])/i;
-
-/** `byType` keeps a dead letter whose headers name a type that it handles. This is for one without such headers, or that a route's `ignore` drops. */
-function warnOfDeadLetter({ settings: { route, log }, name }: LaneContext, { message }: Item): void {
+/** `byType` keeps a dead letter if both its headers and its place say so. This is for a message with only one sign, or that a route's `ignore` drops. */
+function warnOfDeadLetter({ settings: { route, log }, name }: LaneContext, { message, handler }: Item): void {
   const { type, origin } = message;
   if (type === undefined || type !== origin?.topic || type === origin.source) return;
+  const former = formerTopics(message);
   const isInDoubt =
-    formerTopics(message).length > 0 ? route?.ignore !== undefined : deadLetterName.test(type);
+    former.length > 0
+      ? former.some((topic) => !ignoresType(route?.handler ?? handler, topic))
+      : isDeadLetterName(type);
   if (!isInDoubt) return;
   (route?.log ?? log).warnOnce(
     `Consumer ${showValue(name.consumer)} ignores the type ${showValue(type, 256)}, which seems to be a topic or routing key of dead letters. ` +
