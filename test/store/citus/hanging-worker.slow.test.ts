@@ -54,7 +54,12 @@ async function createOn(t: Scope, { host, port }: Node, name: string): Promise<s
   const server = Object.assign(new URL(citusUrl), { host: `${host}:${port}` });
   const admin = await testPool(t, { url: server.href, pipeline: false });
   await admin.query(`create database ${name}`);
-  onTestEnd(t, async () => void (await admin.query(`drop database ${name} with (force)`)));
+  onTestEnd(t, async () => {
+    // Citus's maintenance daemon connects to its own database as it ends, and would wait for the lock of the drop.
+    const endSessions = "select pg_terminate_backend(pid, 30000) from pg_stat_activity where datname = $1";
+    await admin.query(endSessions, [name]);
+    await admin.query(`drop database ${name} with (force)`);
+  });
   const url = Object.assign(server, { pathname: `/${name}` }).href;
   const pool = await testPool(t, { url });
   await pool.query("create extension citus").finally(() => pool.end());
