@@ -20,6 +20,8 @@ export interface Measured {
 /** Shared transactions are about this much faster, so they get more messages for turns of the same length. */
 const sharedFactor = 8;
 
+const factorOf = ({ shared }: Side): number => (shared ? sharedFactor : 1);
+
 /** Warms up each side, and then lets the sides take short turns, so that all meet the same noise. */
 export async function measure(workload: Workload, sizes: Sizes, brokers: string[] = []): Promise<Measured[]> {
   const server = await benchServer();
@@ -28,13 +30,14 @@ export async function measure(workload: Workload, sizes: Sizes, brokers: string[
   try {
     const running: (Measured & { readonly take: TakeTurn; readonly count: number })[] = [];
     for (const side of workload.sides) {
-      progress(`warming up: ${side.name}`);
       const take = await startSide(side, workload, setting);
-      const factor = side.shared ? sharedFactor : 1;
-      for (let left = sizes.warmUp; left > 0; left -= 1_000)
-        await take(Math.min(left, 1_000) * workload.replicas * factor);
-      running.push({ side, samples: [], take, count: workload.turnSize * sizes.scale * factor });
+      running.push({ side, samples: [], take, count: workload.turnSize * sizes.scale * factorOf(side) });
     }
+    progress("warming up");
+    // In turns too. A side that waited for the whole warm-up of another would lose its idle connections.
+    for (let left = sizes.warmUp; left > 0; left -= 1_000)
+      for (const { side, take } of running)
+        await take(Math.min(left, 1_000) * workload.replicas * factorOf(side));
     for (let turn = 1; turn <= sizes.turns; turn++) {
       progress(`turn ${turn} of ${sizes.turns}`);
       // The order alternates, so that a machine that gets slower or faster favours no side.
