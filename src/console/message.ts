@@ -92,7 +92,7 @@ export async function message(visit: Visit): Promise<Page> {
     body: html`<div class="title">
 <p class="dim">${destination === undefined ? "Message" : `Effect to ${destination}`}</p>
 <h1>${shownId(named, 200)}</h1>
-<p>${isOnlyIgnored(one) ? is("", "Ignored: no handler took it, so another copy can still be applied") : stateOf(one)}</p>
+<p>${isOnlyIgnored(one) ? is("", "Ignored: no handler took it, or its handler returned ignored(…), so another copy can still be applied") : stateOf(one)}</p>
 ${openEntries.map((entry) => html`<p>${is("bad", "")}<a href="${link(visit, `entry/${entry}`)}">Decide on entry ${entry}</a></p>`)}
 ${one.pauses?.map((pause) => pauseText(visit, pause))}
 ${waiting !== undefined && !waitsOnlyForPause(one) && html`<p>${waitText(visit, one)}</p>`}

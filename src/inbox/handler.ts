@@ -98,7 +98,7 @@ export const quarantine = (reason: string): Quarantine =>
 
 /**
  * Return this from a handler if there is nothing to do yet, for example because its row is missing. The handler's work is rolled back,
- * and the message is acknowledged. Its id stays free, so a resend runs the handler again. `reason` is logged.
+ * and the message is acknowledged. Its id stays free, so a resend runs the handler again. `reason` is logged at the level `info`, unless payloads are encrypted.
  */
 export const ignored = (reason: string): Ignored => noted("ignored", { [word]: "ignored", reason });
 

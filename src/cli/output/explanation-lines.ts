@@ -58,7 +58,7 @@ export function explanationLines(
     [
       "state",
       isOnlyIgnored(one)
-        ? "ignored: no handler took it, so another copy can still be applied"
+        ? "ignored: no handler took it, or its handler returned ignored(…), so another copy can still be applied"
         : stateLine(one),
     ],
     ["ignored copy", one.ignoredAt],
