@@ -34,6 +34,8 @@ import { tableSteps as tableSteps33 } from "./33-tables.ts";
 import { functionSteps as functionSteps38 } from "./38-functions.ts";
 import { tableSteps as tableSteps39 } from "./39-tables.ts";
 import { functionSteps as functionSteps40 } from "./40-functions.ts";
+import { tableSteps as tableSteps41 } from "./41-tables.ts";
+import { functionSteps as functionSteps44 } from "./44-functions.ts";
 
 /** The steps that databases may have already. They never change. */
 export const releasedSteps = (): readonly Step[] => [
@@ -73,4 +75,6 @@ export const releasedSteps = (): readonly Step[] => [
   ...functionSteps38(),
   ...tableSteps39(),
   ...functionSteps40(),
+  ...tableSteps41(),
+  ...functionSteps44(),
 ];
