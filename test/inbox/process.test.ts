@@ -399,7 +399,9 @@ testBothForms(
       },
     ];
     for (const [i, value] of thrown.entries()) {
-      const result = await inbox.process(message(`m${i}`), () => Promise.reject(value));
+      const result = await inbox.process(message(`m${i}`), async () => {
+        throw value;
+      });
       assert.equal(result.outcome, "rejected", `thrown[${i}]: ${result.outcome} ${String(result.error)}`);
     }
     assert.equal((await quarantined()).length, thrown.length);

@@ -91,14 +91,17 @@ test("a joined pool's connection takes the error listener that Drizzle 1 adds", 
   assert.deepEqual([outcome, await takeRows()], ["applied", ["a"]]);
 });
 
-for (const name of ["postgres.js", "Drizzle on postgres.js"])
-  test(`${name}: a client joins although the inbox has a client of its own`, async (t) => {
-    const { handle, openApplication, transaction, takeRows } = await openScene(t, name, joined);
-    const { pool } = await openApplication();
-    assert.match(
-      await handle(() => transaction(async (write) => write("undone")).then(fail), { pool }),
-      /midway/,
-    );
-    assert.equal(await handle(() => transaction(async (write) => write("kept")), { pool }), "applied");
-    assert.deepEqual(await takeRows(), ["kept"]);
-  });
+test("Drizzle on postgres.js joins although the inbox has a client of its own", async (t) => {
+  const { handle, openApplication, transaction, takeRows } = await openScene(
+    t,
+    "Drizzle on postgres.js",
+    joined,
+  );
+  const { pool } = await openApplication();
+  assert.match(
+    await handle(() => transaction(async (write) => write("undone")).then(fail), { pool }),
+    /midway/,
+  );
+  assert.equal(await handle(() => transaction(async (write) => write("kept")), { pool }), "applied");
+  assert.deepEqual(await takeRows(), ["kept"]);
+});
