@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { whichCaused } from "../message/error-text.ts";
 import { splitError } from "../message/error-place.ts";
+import { jsonReasons } from "./json-reasons.ts";
 
 /** An error without what is different from message to message, and the short name of all errors of that shape. */
 export interface ErrorShape {
@@ -13,16 +14,20 @@ export interface ErrorShape {
 const readCharacters = 1_000;
 const shapeCharacters = 300;
 
+type Mask = readonly [RegExp, string];
+
+// A quotation begins where no word ends, so that an apostrophe begins none. The names of tables and the like stay: what is
+// missing in one table is another cause than what is missing in the next.
+const doubleQuotes: Mask = [
+  /(?<![\p{L}\p{N}])(?<!\b(?:relation|table|column|constraint|schema) (?="\w{0,62}[\p{L}\p{N}]"))"[^"\n]*"/gu,
+  '"…"',
+];
+
 // In this order: what is masked is out of reach of the rules behind it. Each is linear, and none of the marks holds
 // anything that a rule would mask again.
-const masks: readonly (readonly [RegExp, string])[] = [
+const masks: readonly Mask[] = [
   [/\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b/gi, "<uuid>"],
-  // A quotation begins where no word ends, so that an apostrophe begins none. The names of tables and the like stay: what is
-  // missing in one table is another cause than what is missing in the next.
-  [
-    /(?<![\p{L}\p{N}])(?<!\b(?:relation|table|column|constraint|schema) (?="\w{0,62}[\p{L}\p{N}]"))"[^"\n]*"/gu,
-    '"…"',
-  ],
+  doubleQuotes,
   [/(?<![\p{L}\p{N}])'[^'\n]*'(?![\p{L}])/gu, "'…'"],
   [/`[^`\n]*`/g, "`…`"],
   [/=\([^()\n]*\)/g, "=(…)"],
@@ -37,17 +42,19 @@ const masks: readonly (readonly [RegExp, string])[] = [
 
 /**
  * The shape of an error: numbers, ids, quoted texts, addresses and UUIDs are masked, so that thousands of failures with
- * one cause are one group. Status and error codes stay readable. Only the innermost cause counts. Takes any text; reads its first 1,000 characters.
+ * one cause are one group. Status and error codes stay readable, and so do the reasons in JSON. Only the innermost cause counts.
+ * Takes any text; reads its first 1,000 characters.
  */
 export function errorShape(code: string, error: string): ErrorShape {
   const text = splitError(error).error.slice(0, readCharacters).split(whichCaused, 1)[0]!.toWellFormed();
-  // The group does not depend on what is kept, so it stays that of entries which earlier releases have stored.
-  const group = hash("sha256", `${code}\n${masked(text, [])}`, "hex").slice(0, 16);
-  return { shape: masked(text, [standards, ...codes]), group };
+  // The group does not depend on the codes that are kept, so it stays that of entries which earlier releases have stored.
+  const group = hash("sha256", `${code}\n${shapeOf(text, [])}`, "hex").slice(0, 16);
+  return { shape: shapeOf(text, [standards, ...codes]), group };
 }
 
 /** Masks the codes in a shape. A group needs that if its errors may differ in them, as `HTTP 404` and `HTTP 503` do. */
-export const withoutCodes = (shape: string): string => masked(shape, [standards]);
+export const withoutCodes = (shape: string): string =>
+  shortened(masked(shape, [standards], masks.toSpliced(masks.indexOf(doubleQuotes), 1)));
 
 /** What tells the cause although it has digits: the name of a standard, and the SQLSTATE behind an error of PostgreSQL. */
 const standards =
@@ -65,10 +72,18 @@ const codes: readonly RegExp[] = [
   / \(P[1-6]\d{3}\)(?=$|;)|\b(?:E11000|ORA-\d{5}|ERR_[A-Z\d_]{1,60})\b|^1?\d(?= [A-Z_]{7,20}:)/g,
 ];
 
+function shapeOf(error: string, kept: readonly RegExp[]): string {
+  const mask = (text: string): string => masked(text, kept, masks);
+  const json = jsonReasons(error, mask);
+  return shortened(json === undefined ? mask(error) : mask(json.before) + json.reasons + mask(json.after));
+}
+
+const shortened = (shape: string): string => shape.trim().slice(0, shapeCharacters).toWellFormed();
+
 /** Masks all that does not lie within a match of `kept`. */
-function masked(error: string, kept: readonly RegExp[]): string {
+function masked(error: string, kept: readonly RegExp[], rules: readonly Mask[]): string {
   let shape = error;
-  for (const [pattern, mark] of masks) {
+  for (const [pattern, mark] of rules) {
     const spans = kept.flatMap((one) => [...shape.matchAll(one)]);
     shape = shape.replace(pattern, (found, at: number) =>
       spans.some(({ index, 0: span }) => index <= at && at + found.length <= index + span.length)
@@ -77,5 +92,5 @@ function masked(error: string, kept: readonly RegExp[]): string {
     );
   }
   shape = shape.replace(/<(n|id|uuid)>(?:\s?,\s?<\1>)+/g, "<$1>, …");
-  return shape.replace(/\s+/g, " ").trim().slice(0, shapeCharacters).toWellFormed();
+  return shape.replace(/\s+/g, " ");
 }

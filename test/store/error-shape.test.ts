@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { test } from "node:test";
 import fc from "fast-check";
+import { echoPattern, hideEcho } from "../../src/message/hide-echo.ts";
+import { pointerTree } from "../../src/message/json-pointer.ts";
 import { errorShape, withoutCodes } from "../../src/store/error-shape.ts";
 
 const shapeOf = (error: string): string => errorShape("handler-failed", error).shape;
@@ -90,6 +92,70 @@ test("one cause is one group, whatever ids and numbers stand in it", () => {
       const text = (n: string, id: string, q: string): string => `order ${n} of ${id}: no item "${q}" here`;
       assert.deepEqual(errorShape("c", text(a, u, s)), errorShape("c", text(b, v, t)));
     }),
+  );
+});
+
+test("an error in JSON shows its reasons, and nothing else of the JSON", () => {
+  const table: readonly (readonly [string, string])[] = [
+    ['HTTP 422: {"error":"no template 17"}', 'HTTP 422: {"error":"no template <n>"}'],
+    [
+      'HTTP 402: {\n  "error": {"message": "No such customer: \'Jane\'", "code": "missing", "card": {"type": "visa"}}\n}',
+      `HTTP 402: {"error":{"code":"missing","message":"No such customer: '…'"}}`,
+    ],
+    [
+      'HTTP 400: {"title":"Bad","detail":"no \\"Jane\\"","instance":"/a"}',
+      'HTTP 400: {"detail":"no \\"…\\"","title":"Bad"}',
+    ],
+    [
+      'HTTP 400: {"errors":[{"message":"bad a@b.example","field":"to"},{"message":"bad c@d.example"}]}',
+      'HTTP 400: {"errors":[{"message":"bad <address>"}]}',
+    ],
+    [
+      'HTTP 422: {"errors":{"email":["is invalid"],"line1":["is Main Street"]}}',
+      'HTTP 422: {"errors":{"email":["is invalid"]}}',
+    ],
+    ['HTTP 422: "the recipient has unsubscribed"', 'HTTP 422: "the recipient has unsubscribed"'],
+    ['HTTP 422: {"message":"too late","request":{"name":"Jane D', 'HTTP 422: {"message":"too late"}'],
+    [
+      'Error: 400 Bad Request - {"message":"no"} (try 2)',
+      'Error: 400 Bad Request - {"message":"no"} (try <n>)',
+    ],
+    ['ZodError: [\n {"code": "too_big", "path": ["a"]}\n]', 'ZodError: [{"code":"too_big"}]'],
+    ['The bank said {"error":"closed","title":"Socks"}', 'The bank said {"error":"closed"}'],
+  ];
+  for (const [error, shape] of table) {
+    assert.equal(shapeOf(error), shape);
+    assert.equal(withoutCodes(shape), shape.replace(/4\d\d/, "<n>"));
+  }
+});
+
+test("JSON without a reason keeps the group that earlier releases gave it", () => {
+  for (const [error, shape] of [
+    ['Cannot ship {"title":"Blue socks","type":"gift"}', 'Cannot ship {"…":"…","…":"…"}'],
+    ['HTTP 409: {"order":{"description":"Blue socks"}}', 'HTTP <n>: {"…":{"…":"…"}}'],
+    ['HTTP 500: {"error" is not JSON}', 'HTTP <n>: {"…" is not JSON}'],
+  ])
+    assert.equal(errorShape("c", error!).group, hash("sha256", `c\n${shape}`, "hex").slice(0, 16));
+});
+
+test("each reason in JSON is one group, whatever stands beside it and wherever the response is cut", () => {
+  const groupOf = (error: string, rest: unknown): string =>
+    errorShape("c", `HTTP 422: ${JSON.stringify({ error, rest }).slice(0, 500)}`).group;
+  assert.notEqual(groupOf("unsubscribed", 1), groupOf("no template", 1));
+  const long = fc.array(fc.jsonValue(), { maxLength: 60, size: "max" });
+  fc.assert(fc.property(long, (rest) => groupOf("unsubscribed", rest) === groupOf("unsubscribed", 1)));
+});
+
+test("a redacted field stays hidden in a shape, also where it is taken for a reason", () => {
+  const response = {
+    error: "no",
+    details: { description: 'for "Jane" SECRET' },
+    message: "SECRET".repeat(99),
+  };
+  const pattern = echoPattern(pointerTree(["/order/details", "/message"], "redact"));
+  assert.equal(
+    hideEcho(shapeOf(`HTTP 422: ${JSON.stringify(response)}`), pattern),
+    'HTTP 422: {"details":"***","error":"no","message":"***"',
   );
 });
 
