@@ -86,6 +86,25 @@ test("ignoring a message whose type is the name of its queue is logged", async (
   assert.ok(warnings.some((text) => text.includes(`ignores the type "${at.queue}"`)));
 });
 
+test("ignoring a message from a dead-letter queue is logged, even if no header names its former routing key", async (t) => {
+  const at = await testQueue(t);
+  if (at === undefined) return;
+  const dead = await queueAt(t, at, {}, `${at.queue}.dlq`);
+  const { open } = await releases(t);
+  const warnings: string[] = [];
+  const logger = { debug() {}, info() {}, error() {}, warn: (text: string) => void warnings.push(text) };
+  await dead.admin.bindQueue(dead.queue, "amq.direct", `${at.queue}.failed`);
+  dead.admin.publish("amq.direct", `${at.queue}.failed`, Buffer.from(body));
+  const orders: RouteDefinition<unknown, unknown, Record<string, unknown>> = {
+    source: (route) => rabbitmq({ ...route, client: clientOf(dead.url), queue: dead.queue }),
+    format: formats.json({ producer: "shop", idPath: "/id", typeFrom: "topic" }),
+    handler: byType({ "order.paid": () => [] }, { others: "ignore" }),
+  };
+  await open({ orders }, { logger }).start(quietly);
+  await until(() => warnings.some((text) => text.includes("lost their type")));
+  assert.ok(warnings.some((text) => text.includes(`ignores the type "${at.queue}.failed"`)));
+});
+
 for (const [typing, expected] of [
   [{ typeFrom: "topic" }, { handled: [], kept: ["order.paid"] }],
   [{ typeHeader: "x-first-death-routing-key" }, { handled: ["order.paid"], kept: [] }],

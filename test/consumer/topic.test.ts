@@ -5,7 +5,7 @@ import pg from "pg";
 import { ndjson } from "../../src/brokers/files/ndjson.ts";
 import { byType, defineConsumer, formats, type Message } from "../../src/index.ts";
 import { createTestKit } from "../../src/testing/test-kit.ts";
-import { decider, releases } from "../history/using.ts";
+import { applied, decider, releases } from "../history/using.ts";
 import { testUrl } from "../support/postgres.ts";
 import { until } from "../support/wait.ts";
 import { books, quietly } from "./support.ts";
@@ -121,4 +121,19 @@ test("dead letters that cannot be told from other types are ignored with a warni
     await orders.run((route) => ndjson({ ...route, from }))
   ).finished;
   assert.deepEqual(warned.sort(), ["failed", "orders.dlq"]);
+});
+
+test("history apply keeps an ignored dead letter whose former type now has a handler", async (t) => {
+  const { open, admin } = await releases(t);
+  const handler = byType({ other: () => [] }, { others: "ignore" });
+  const orders = open({ orders: { format, handler, history: "3d" } }).route("orders");
+  const from = captured(["1", "dlt", { "kafka_dlt-original-topic": "order.paid" }]);
+  await (
+    await orders.run((route) => ndjson({ ...route, from }))
+  ).finished;
+  assert.equal(await admin.countQuarantine(), 0);
+  assert.deepEqual(await applied(open({ orders: { format, handler: paid, history: "3d" } })), {
+    quarantined: 1,
+  });
+  assert.match((await admin.listQuarantine())[0]!.error, /published as "order.paid"/);
 });
