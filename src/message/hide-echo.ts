@@ -43,8 +43,8 @@ export function hideEcho(text: string, pattern: RegExp | undefined): string {
     // In JSON that is quoted inside a string, the end of the value is not certain.
     rest = found[0].includes('\\"') ? "" : rest.slice(start + valueLength(rest.slice(start)));
   }
-  // The shape of an error has no names, and masks only those strings that were not cut.
-  return shown + rest.replace(/("…" ?: ?)"[^"]*$/, '$1"…"');
+  // The shape of an error may have no names. It masks neither a string that was cut, nor the values of JSON inside a string.
+  return (shown + rest).replace(/\\"…[^]*/, "…").replace(/("…" ?: ?)"[^"]*$/, '$1"…"');
 }
 
 /** `hideEcho` for a response. Like a payload, it is hidden as a whole unless it is JSON. */

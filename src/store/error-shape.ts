@@ -74,7 +74,7 @@ const codes: readonly RegExp[] = [
 
 function shapeOf(error: string, kept: readonly RegExp[]): string {
   const mask = (text: string): string => masked(text, kept, masks);
-  const json = jsonReasons(error, mask);
+  const json = jsonReasons(error, (text) => masked(text, [], masks));
   return shortened(json === undefined ? mask(error) : mask(json.before) + json.reasons + mask(json.after));
 }
 

@@ -13,12 +13,15 @@ type MaskText = (text: string) => string;
 
 /** The members in which APIs explain an error, such as `message` and `error_description`. */
 const reasonName =
-  /^(?:errors?|(?:error[_-]?)?(?:messages?|msg|details?|title|reason|description|issue|code|type))$/i;
+  /^(?:errors?|error[_-]?(?:description|type)|(?:error[_-]?)?(?:messages?|msg|details?|reason|issue|code))$/i;
+/** These may also be fields of an echoed request, so they count only if nothing else explains the error. */
+const vagueName = /^(?:title|description|type)$/i;
 /** JSON in other prose may be a payload, whose `title` or `description` differs each time. */
 const errorName = /^errors?$/i;
 
 /** What stands before the body of a response: a status, such as `HTTP 422: ` or `400 Bad Request - `, or at most the error's name. */
-const introducesResponse = /\b[45]\d\d\)?[ :,-]+(?:[A-Z][a-z]+[ :,-]+){0,3}$|^(?:\w*Error: )?$/;
+const introducesResponse =
+  /(?:^|: |\(|\b(?:HTTP|status|code|error|failed|with|answered|responded|returned) )[45]\d\d\)?[ :,-]+(?:[a-z]+[ :,-]+){0,3}$|^(?:\w*Error: )?$/i;
 const jsonStart = /\{\s*"|\[\s*[{"]|(?<=^HTTP \d{3}: )"/;
 
 /**
@@ -49,23 +52,44 @@ function firstValue(text: string): { readonly json: string; readonly after: stri
 
 /** Returns a value without everything that is not a reason, or `undefined` if nothing is left. */
 function reasonsIn(value: unknown, mask: MaskText, isAboutError: boolean): unknown {
-  if (typeof value === "string") return isAboutError && value !== "" ? mask(value) : undefined;
+  if (typeof value === "string") return isAboutError && value !== "" ? plainWords(value, mask) : undefined;
   if (typeof value !== "object" || value === null) return undefined;
   if (Array.isArray(value)) {
     const items = value.map((item) => reasonsIn(item, mask, isAboutError)).filter(Boolean);
     const different = new Map(items.map((item) => [JSON.stringify(item), item]));
     return different.size === 0 ? undefined : [...different.values()];
   }
+  const members = Object.entries(value);
+  if (!isAboutError) return reasonsAmong(members, mask, (name) => errorName.test(name));
   // Rails, Laravel and Django list the errors of each field: {"email":["is invalid"]}.
-  const listsFields = isAboutError && Object.values(value).every(isTextList);
-  const isKept = (name: string): boolean =>
-    listsFields ? mask(name) === name : (isAboutError ? reasonName : errorName).test(name);
-  const members = Object.entries(value)
+  if (Object.values(value).every(isTextList))
+    return reasonsAmong(members, mask, (name) => mask(name) === name);
+  return (
+    reasonsAmong(members, mask, (name) => reasonName.test(name)) ??
+    reasonsAmong(members, mask, (name) => vagueName.test(name))
+  );
+}
+
+function reasonsAmong(
+  members: readonly [string, unknown][],
+  mask: MaskText,
+  isKept: (name: string) => boolean,
+): object | undefined {
+  const kept = members
     .filter(([name]) => isKept(name))
     .map(([name, member]): [string, unknown] => [name, reasonsIn(member, mask, true)])
     .filter(([, reasons]) => reasons !== undefined);
   // Some servers write the members in another order each time.
-  return members.length === 0 ? undefined : Object.fromEntries(members.sort(([a], [b]) => (a < b ? -1 : 1)));
+  return kept.length === 0 ? undefined : Object.fromEntries(kept.sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+/** APIs often put values into a reason without quotes, such as `AB12`, a path, or the whole request. Each run of them becomes `…`. */
+function plainWords(reason: string, mask: MaskText): string {
+  const words = mask(reason.replace(/[{[]\s*["{[][^]*/, "…")).split(" ");
+  return words
+    .map((word) => (/[<…/@]/.test(word) ? "…" : word))
+    .join(" ")
+    .replace(/…(?: …)+/g, "…");
 }
 
 const isTextList = (value: unknown): boolean =>

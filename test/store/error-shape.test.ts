@@ -97,18 +97,15 @@ test("one cause is one group, whatever ids and numbers stand in it", () => {
 
 test("an error in JSON shows its reasons, and nothing else of the JSON", () => {
   const table: readonly (readonly [string, string])[] = [
-    ['HTTP 422: {"error":"no template 17"}', 'HTTP 422: {"error":"no template <n>"}'],
+    ['HTTP 422: {"error":"no template 17"}', 'HTTP 422: {"error":"no template …"}'],
     [
       'HTTP 402: {\n  "error": {"message": "No such customer: \'Jane\'", "code": "missing", "card": {"type": "visa"}}\n}',
-      `HTTP 402: {"error":{"code":"missing","message":"No such customer: '…'"}}`,
+      `HTTP 402: {"error":{"code":"missing","message":"No such customer: …"}}`,
     ],
-    [
-      'HTTP 400: {"title":"Bad","detail":"no \\"Jane\\"","instance":"/a"}',
-      'HTTP 400: {"detail":"no \\"…\\"","title":"Bad"}',
-    ],
+    ['HTTP 400: {"title":"Bad","detail":"no \\"Jane\\"","instance":"/a"}', 'HTTP 400: {"detail":"no …"}'],
     [
       'HTTP 400: {"errors":[{"message":"bad a@b.example","field":"to"},{"message":"bad c@d.example"}]}',
-      'HTTP 400: {"errors":[{"message":"bad <address>"}]}',
+      'HTTP 400: {"errors":[{"message":"bad …"}]}',
     ],
     [
       'HTTP 422: {"errors":{"email":["is invalid"],"line1":["is Main Street"]}}',
@@ -121,6 +118,7 @@ test("an error in JSON shows its reasons, and nothing else of the JSON", () => {
       'Error: 400 Bad Request - {"message":"no"} (try <n>)',
     ],
     ['ZodError: [\n {"code": "too_big", "path": ["a"]}\n]', 'ZodError: [{"code":"too_big"}]'],
+    ['HTTP 409: {"title":"Out of stock","status":409}', 'HTTP 409: {"title":"Out of stock"}'],
     ['The bank said {"error":"closed","title":"Socks"}', 'The bank said {"error":"closed"}'],
   ];
   for (const [error, shape] of table) {
@@ -132,6 +130,7 @@ test("an error in JSON shows its reasons, and nothing else of the JSON", () => {
 test("JSON without a reason keeps the group that earlier releases gave it", () => {
   for (const [error, shape] of [
     ['Cannot ship {"title":"Blue socks","type":"gift"}', 'Cannot ship {"…":"…","…":"…"}'],
+    ['No stock for order 457: {"title":"Blue socks"}', 'No stock for order <n>: {"…":"…"}'],
     ['HTTP 409: {"order":{"description":"Blue socks"}}', 'HTTP <n>: {"…":{"…":"…"}}'],
     ['HTTP 500: {"error" is not JSON}', 'HTTP <n>: {"…" is not JSON}'],
   ])
@@ -144,6 +143,37 @@ test("each reason in JSON is one group, whatever stands beside it and wherever t
   assert.notEqual(groupOf("unsubscribed", 1), groupOf("no template", 1));
   const long = fc.array(fc.jsonValue(), { maxLength: 60, size: "max" });
   fc.assert(fc.property(long, (rest) => groupOf("unsubscribed", rest) === groupOf("unsubscribed", 1)));
+});
+
+test("values that a reason has without quotes do not split its group", () => {
+  const table = [
+    ["Order CFCD2084 not found", "Order 20841234 not found"],
+    ["Invalid email address: jane@gmail", "Invalid email address: joe@shop.example"],
+    ["Cannot GET /products/blue-socks", "Cannot GET /products/hat"],
+    ["Inactive: a@b.example. Remove them.", "Inactive: a@b.example, c@d.example. Remove them."],
+    ['Invalid payload: {"name":"Jane"}', 'Invalid payload: [{"tags":["a","b"]}]'],
+  ];
+  for (const messages of table) {
+    const [one, other] = messages.map((message, i) =>
+      errorShape("c", `HTTP 404: ${JSON.stringify({ message, title: ["Socks", "Hat"][i] })}`),
+    );
+    assert.deepEqual(one, other);
+  }
+});
+
+test("a redacted field stays hidden in a shape if the request is echoed inside a string", () => {
+  const request = JSON.stringify({ patient: { name: "SECRET Doe" }, note: "x".repeat(600) });
+  const pattern = echoPattern(pointerTree(["/patient/name"], "redact"));
+  const responses = [
+    { error: `Invalid payload: ${request}` },
+    { error: `Invalid payload: ${request.slice(0, 27)}...` },
+    { status: "rejected", body: request },
+  ];
+  for (const response of responses)
+    assert.doesNotMatch(
+      hideEcho(shapeOf(`HTTP 422: ${JSON.stringify(response).slice(0, 500)}`), pattern),
+      /SECRET/,
+    );
 });
 
 test("a redacted field stays hidden in a shape, also where it is taken for a reason", () => {
