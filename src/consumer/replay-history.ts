@@ -1,5 +1,5 @@
 import { InboxError, invalidOption } from "../errors.ts";
-import { ignoresMessage } from "../inbox/handlers/ignoring.ts";
+import { ignoresType } from "../inbox/handlers/ignoring.ts";
 import type { Message } from "../message/message.ts";
 import { refuseOption } from "../message/refuse-option.ts";
 import { senderIn } from "../message/senders/sender.ts";
@@ -75,7 +75,8 @@ export async function historyOfRoute(
 /** Whether a route ignores a message, as far as that is known before its handler runs. The inbox reports an `ignore` that throws. */
 export function isIgnoredBy({ ignore }: OpenRoute, handler: unknown, message: Message): boolean {
   try {
-    return ignore?.(message) === true || ignoresMessage(handler, message);
+    // Only the type counts. A dead letter that was ignored would otherwise block its key in a rebuild.
+    return ignore?.(message) === true || ignoresType(handler, message.type);
   } catch {
     return false;
   }

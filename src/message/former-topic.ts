@@ -18,7 +18,11 @@ function valuesOf(text: string): readonly string[] {
 /** Returns the topics that a message had before by its headers, if its type is its current topic. A dead letter has then lost its own type. */
 export function formerTopics({ type, origin, headers }: Message): readonly string[] {
   if (type === undefined || type !== origin?.topic) return [];
-  return Object.entries(headers)
-    .flatMap(([name, text]) => (namesFormerTopic.test(name) ? valuesOf(text) : []))
-    .filter((topic) => topic !== "" && topic !== type);
+  return topicsInHeaders(headers).filter((topic) => topic !== type);
 }
+
+/** Returns the topics that headers name as former ones. A dead letter may have kept its topic, so the current one can be among them. */
+export const topicsInHeaders = (headers: Message["headers"]): readonly string[] =>
+  Object.entries(headers)
+    .flatMap(([name, text]) => (namesFormerTopic.test(name) ? valuesOf(text) : []))
+    .filter((topic) => topic !== "");

@@ -86,23 +86,29 @@ test("ignoring a message whose type is the name of its queue is logged", async (
   assert.ok(warnings.some((text) => text.includes(`ignores the type "${at.queue}"`)));
 });
 
-test("ignoring a message from a dead-letter queue is logged, even if no header names its former routing key", async (t) => {
+test("ignoring a message from a dead-letter queue is logged, unless a header says that it has kept its routing key", async (t) => {
   const at = await testQueue(t);
   if (at === undefined) return;
   const dead = await queueAt(t, at, {}, `${at.queue}.dlq`);
   const { open } = await releases(t);
   const warnings: string[] = [];
   const logger = { debug() {}, info() {}, error() {}, warn: (text: string) => void warnings.push(text) };
-  await dead.admin.bindQueue(dead.queue, "amq.direct", `${at.queue}.failed`);
-  dead.admin.publish("amq.direct", `${at.queue}.failed`, Buffer.from(body));
+  const [kept, lost] = [`${at.queue}.created`, `${at.queue}.failed`];
+  await dead.admin.bindQueue(dead.queue, "amq.topic", `${at.queue}.*`);
+  const headers = { "x-original-routingKey": kept };
+  dead.admin.publish("amq.topic", kept, Buffer.from('{"id":"1","order":"17"}'), { headers });
+  dead.admin.publish("amq.topic", lost, Buffer.from('{"id":"2","order":"17"}'));
   const orders: RouteDefinition<unknown, unknown, Record<string, unknown>> = {
     source: (route) => rabbitmq({ ...route, client: clientOf(dead.url), queue: dead.queue }),
-    format: formats.json({ producer: "shop", idPath: "/id", typeFrom: "topic" }),
+    format: formats.json({ producer: "shop", idPath: "/id", keyPath: "/order", typeFrom: "topic" }),
     handler: byType({ "order.paid": () => [] }, { others: "ignore" }),
   };
   await open({ orders }, { logger }).start(quietly);
   await until(() => warnings.some((text) => text.includes("lost their type")));
-  assert.ok(warnings.some((text) => text.includes(`ignores the type "${at.queue}.failed"`)));
+  assert.deepEqual(
+    warnings.flatMap((text) => /ignores the type "([^"]+)"/.exec(text)?.[1] ?? []),
+    [lost],
+  );
 });
 
 for (const [typing, expected] of [

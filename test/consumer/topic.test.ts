@@ -123,7 +123,7 @@ test("dead letters that cannot be told from other types are ignored with a warni
   assert.deepEqual(warned.sort(), ["failed", "orders.dlq"]);
 });
 
-test("history apply keeps an ignored dead letter whose former type now has a handler", async (t) => {
+test("a dead letter that was ignored stays ignored in the history, and blocks no key", async (t) => {
   const { open, admin } = await releases(t);
   const handler = byType({ other: () => [] }, { others: "ignore" });
   const orders = open({ orders: { format, handler, history: "3d" } }).route("orders");
@@ -133,7 +133,7 @@ test("history apply keeps an ignored dead letter whose former type now has a han
   ).finished;
   assert.equal(await admin.countQuarantine(), 0);
   assert.deepEqual(await applied(open({ orders: { format, handler: paid, history: "3d" } })), {
-    quarantined: 1,
+    stillIgnored: 1,
   });
-  assert.match((await admin.listQuarantine())[0]!.error, /published as "order.paid"/);
+  assert.equal(await admin.countQuarantine(), 0);
 });

@@ -1,5 +1,5 @@
 import { addNotes } from "../../message/create-message.ts";
-import { formerTopics, isDeadLetterName } from "../../message/former-topic.ts";
+import { formerTopics, isDeadLetterName, topicsInHeaders } from "../../message/former-topic.ts";
 import type { Message } from "../../message/message.ts";
 import { ignoresType, wasIgnored } from "../handlers/ignoring.ts";
 import type { Item } from "../item.ts";
@@ -42,10 +42,11 @@ function doubtAbout(message: Message, handler: unknown): string | undefined {
     );
   if (type !== origin?.topic) return undefined;
   const former = formerTopics(message);
+  const hasKeptType = topicsInHeaders(message.headers).includes(type);
   const isInDoubt =
     former.length > 0
       ? former.some((topic) => !ignoresType(handler, topic))
-      : isDeadLetterName(type) || isDeadLetterName(origin.source);
+      : isDeadLetterName(type) || (isDeadLetterName(origin.source) && !hasKeptType);
   return isInDoubt
     ? "which seems to be a topic or routing key of dead letters. If so, they have lost their type. To keep them, give that type a handler."
     : undefined;
