@@ -2,6 +2,7 @@ import { followCalls } from "./follow-calls.ts";
 import type { Answered } from "./handler-scope.ts";
 import { isJoined } from "./joined-mark.ts";
 import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { finishBatches } from "./prisma-batches.ts";
 import { poolUseOf, type EngineConfig } from "./prisma-pool.ts";
 import { loneCall, onlyCounts } from "../util/sql-text/statement-kind.ts";
 
@@ -22,7 +23,7 @@ interface Client {
   readonly _engineConfig?: EngineConfig;
   readonly _engine: object;
   /** Gets each call after the extensions, which may hide its error. */
-  readonly _requestHandler?: object;
+  readonly _requestHandler?: { readonly dataloader?: { readonly options?: object } };
   $transaction(
     work: DbWork<Transaction>,
     options: { readonly maxWait: number; readonly timeout: number },
@@ -121,6 +122,7 @@ export const prisma: OrmKind<Client, Transaction> = {
     followCalls(client._requestHandler, "request", ([request]) =>
       counted(callsIn.get((request as Request).transaction?.id)),
     );
+    finishBatches(client._requestHandler?.dataloader?.options, (id) => callsIn.has(id));
     // A nested transaction sends statements that are not calls.
     callBefore(client._engine, "transaction", ([, , options]) =>
       counted(callsIn.get((options as { readonly newTxId?: string }).newTxId)),

@@ -63,9 +63,12 @@ const relationWrites =
     " ",
   );
 
+/** A relation is `set` to objects that name rows. A column may be set to null, a date or a list of values. */
+const namesRows = (set: unknown): boolean =>
+  [set].flat().every((row) => typeof row === "object" && row !== null && !(row instanceof Date));
+
 const writesRelation = (field: unknown): boolean =>
-  typeof property(field, "set") === "object" ||
-  relationWrites.some((name) => property(field, name) !== undefined);
+  namesRows(property(field, "set")) || relationWrites.some((name) => property(field, name) !== undefined);
 
 /** Whether a call's arguments also write related rows. A JSON value may look the same, which only costs a savepoint. */
 const isNestedWrite = (args: unknown): boolean =>

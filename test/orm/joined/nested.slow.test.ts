@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import type pg from "pg";
 import type { Sql } from "postgres-4";
-import { ignore } from "../../../src/errors.ts";
+import { codeOf, ignore } from "../../../src/errors.ts";
 import { afterCommit, joined } from "../../../src/joined.ts";
 import { fail, openScene } from "./scene.ts";
 
@@ -60,6 +60,20 @@ for (const name of ["Prisma 7", "Prisma 6"])
     });
     const { rows } = await plain.query("select id, balance from account order by id");
     assert.deepEqual([outcome, rows], ["applied", ["a", "b"].map((id) => ({ id, balance: 0 }))]);
+  });
+
+for (const name of ["Prisma 7", "Prisma 6"])
+  test(`${name}: writes beside a call whose error is caught are not dropped`, async (t) => {
+    const { handle, orm, takeRows } = await openScene(t, name, joined);
+    async function write(client: unknown) {
+      const { order } = client as { order: Record<"create" | "update", (args: object) => Promise<unknown>> };
+      const miss = () => order.update({ where: { id: "missing" }, data: { id: "x" } }).catch(codeOf);
+      const create = (id: string) => order.create({ data: { id } }).then((row) => row);
+      const results = await Promise.all([miss(), create("a"), miss(), create("b")]);
+      assert.deepEqual(results, ["P2025", { id: "a" }, "P2025", { id: "b" }]);
+    }
+    assert.deepEqual([await handle(() => write(orm)), await takeRows()], ["applied", ["a", "b"]]);
+    assert.deepEqual([await handle((_, { db }) => write(db)), await takeRows()], ["applied", ["a", "b"]]);
   });
 
 test("a batch of postgres.js commits and rolls back with its handler", async (t) => {
