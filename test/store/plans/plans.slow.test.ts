@@ -16,7 +16,7 @@ import { indexesOf, scansThatReadTooMuch, scansWithoutBound } from "./wasteful-s
 const exempt = [
   // These run only when someone asks.
   /^(?:doctor|explain|reconcile|rekey|replay)\//,
-  /^history\/(?:coverage|destination-history|find-history)\.ts/,
+  /^history\/(?:coverage|destination-history|encoded-forms|find-history)\.ts/,
   /^quarantine\/(?:decide|decision|entry-source|may-have-arrived|fate|find-entry|group-history|list-quarantine|open-groups|purge|quarantine-filter|repair|selection)\.ts/,
   /^queue\/(?:count-behind|list-waiting|next-waiting|queue-status|read-bodies|route-status|scan-waiting)\.ts/,
   /^retention\/(?:erase|erase-effect-history|erase-found|requested-with|find-to-erase|kept-by|measure-ledger|set-window)\.ts/,
