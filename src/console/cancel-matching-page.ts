@@ -55,7 +55,7 @@ ${longCommand(commandLine(visit, ["cancel"], { destination, ...flags, "at-most":
   return {
     title,
     tab: "waiting",
-    body: html`<div class="title"><h1>${title}</h1><p>A cancellation cannot be undone. Later effects with the same keys go on. <a href="${link(visit, "waiting", { destination, ...given })}">Change the filter</a></p></div>
+    body: html`<div class="title"><h1>${title}</h1><p>A cancellation cannot be undone. Later effects with the same keys no longer wait for these. <a href="${link(visit, "waiting", { destination, ...given })}">Change the filter</a></p></div>
 ${facts([["Destination", destination], ...filter, ["Filter", hasFilter ? undefined : noFilterText]])}
 ${refused?.alert}${gapNotes([...preview.warnings, ...cancelGaps(preview)])}
 ${table({

@@ -68,5 +68,8 @@ function destinationState(row: QueueStatus): Html {
       : is("wait", `Backing off for ${duration(row.pausedForMs)}`);
   if (row.workers === 0) return waitingIn(row) > 0 ? is("bad", "No relay is running") : is("", "Idle");
   if (row.paused > 0) return is("wait", `Backing off for ${duration(row.pausedForMs)}`);
-  return row.rateLimited === undefined ? is("good", "Sending") : is("wait", "At its rate limit");
+  if (row.rateLimited !== undefined) return is("wait", "At its rate limit");
+  return row.error !== undefined && row.scheduled > 0
+    ? is("wait", "Last attempt failed")
+    : is("good", "Sending");
 }

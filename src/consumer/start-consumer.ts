@@ -12,6 +12,7 @@ import { homeStore } from "../store/many-schemas/schema-stores.ts";
 import { findLoss } from "../store/schema/check-schema.ts";
 import { ping } from "../store/ping.ts";
 import { storedSources } from "../store/queue/stored-sources.ts";
+import { currentKey } from "../store/sealer.ts";
 import { cleanWithoutRoutes } from "./clean-without-routes.ts";
 import type { OpenConsumer } from "./open-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
@@ -59,12 +60,24 @@ export async function startConsumer(
       port: port === false ? undefined : port,
       close: closeAll,
     });
+    reportMissingKey(opened);
     if (opened.routes.size === 0 && closing === undefined) stopCleaning = cleanWithoutRoutes(opened);
     return service;
   } catch (error) {
     await closeAll().catch(ignore);
     throw error;
   }
+}
+
+/** A key service may be down for only a moment, so the start neither waits for it nor fails. */
+function reportMissingKey({ definition: { name, payloadKeys }, log }: OpenConsumer): void {
+  if (payloadKeys === undefined) return;
+  currentKey(payloadKeys).catch((error: Error) =>
+    log.error(
+      `Consumer ${showValue(name)} has started without its payload key: ${error.message} ` +
+        "Until it gets the key, it cannot store messages or effects, and a webhook that fails is lost unless its sender repeats it.",
+    ),
+  );
 }
 
 function usualPort(hasWebhooks: boolean): number | false {

@@ -118,7 +118,7 @@ export const stuckChecks = {
       why:
         "They are tried again by themselves. Later ones with the same key may wait behind them." +
         busyIn(rows),
-      fix: "Remove the cause. The console's page Problems shows the errors. A message that blocks its lane is listed only there:",
+      fix: "Remove the cause. If it is gone, wait for their next attempt, or add --retry-now to inbox waiting. The console's page Problems shows the errors. A message that blocks its lane is listed only there:",
       commands: ["inbox console", ...waitingCommands(rows, state)],
     }));
   },

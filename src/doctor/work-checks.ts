@@ -14,12 +14,14 @@ export const workChecks = {
         const { name, details = "" } = countedPart(one, one.count);
         return {
           name: `${one.keyId === undefined ? "the current key" : showValue(one.keyId, 128)} for ${name}`,
-          details,
+          details: one.isUnstored ? `${details} not stored` : details,
         };
       }),
       (list) => ({
         problem: `A process cannot get a payload key: ${list}.`,
-        why: "These wait for the key, and are tried again by themselves.",
+        why: missingKeys.some(({ isUnstored }) => isUnstored)
+          ? "Without the key, some could not be stored. Their sender must deliver them again. Others wait for the key."
+          : "These wait for the key, and are tried again by themselves.",
         fix: "Let payloadKeys return the key in every process. Before you remove an old key, run inbox rekey. This shows what waits:",
         commands: ["inbox waiting --state scheduled"],
       }),

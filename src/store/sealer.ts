@@ -291,7 +291,8 @@ const damaged = (part: string, cause?: unknown): InboxError =>
     { cause },
   );
 
-async function currentKey(keys: PayloadKeys): Promise<PayloadKey> {
+/** Gets the key that encrypts new data. Rejects with `payload-key-missing`. */
+export async function currentKey(keys: PayloadKeys): Promise<PayloadKey> {
   let given: unknown;
   try {
     given = await keys.current();

@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createInbox, defineConsumer, doctor, postgres, quarantine } from "../../src/index.ts";
+import { again, sent } from "../../src/relay/answer.ts";
 import { doneCount, leftCount } from "../../src/store/quarantine/decision.ts";
 import { desk } from "../console/desk.ts";
-import { message, shop } from "../consumer/support.ts";
+import { message, quietly, shop } from "../consumer/support.ts";
 import { keysOf } from "../operate/rekey/support.ts";
+import { testOutbox } from "../outbox/support.ts";
+import { effect, startRelay, until } from "../relay/support.ts";
 
 const ann = { by: "ann", why: "asked" };
 const routes = { orders: { handler: () => quarantine("no account") } };
@@ -52,4 +55,40 @@ test("an interrupted purge or cancellation is listed with what it has left", asy
   );
   const subject = { matched: 9, cancelled: 3, "already-sent": 1 };
   assert.equal(leftCount({ ...purges[0]!, kind: "cancel", subject }), 5);
+});
+
+test("a consumer without its payload key says so at its start, and what it could not store has a trace", async (t) => {
+  const { options, closing, store, admin } = await shop(t);
+  const errors: string[] = [];
+  const logger = { debug() {}, info() {}, warn() {}, error: (text: string) => void errors.push(text) };
+  const payloadKeys = { current: () => assert.fail("no variable"), byId: () => undefined };
+  const consumer = closing(
+    defineConsumer({
+      ...options,
+      logger,
+      payloadKeys,
+      routes: {
+        orders: { handler: ({ id }, { outbox }) => void outbox.send({ destination: "mail", id, json: {} }) },
+      },
+      destinations: { mail: { deliver: async () => sent() } },
+    }),
+  );
+  await consumer.start(quietly);
+  await until(() => errors.some((text) => text.includes("has started without its payload key")));
+  assert.equal((await consumer.route("orders").process(message("1"))).settle, "retry");
+  const finding = (await doctor(store)).find(({ code }) => code === "payload-key-missing");
+  assert.match(finding!.problem, /the current key for "shop" \(1 message not stored\)/);
+  const [explained] = await admin.explain({ id: "1" });
+  assert.deepEqual([explained!.state, explained!.attempts[0]!.code], ["failed", "payload-key-missing"]);
+});
+
+test("the console does not say that a destination is sending while its attempts fail", async (t) => {
+  const place = await testOutbox(t);
+  await startRelay(t, place, { there: { deliver: async () => again("busy", { afterMs: 3_600_000 }) } });
+  await place.commit((client) => place.outbox.send(client, effect("mail")));
+  const { text } = await until(
+    () => desk(place).get("/"),
+    (page) => page.text.includes("Last attempt failed"),
+  );
+  assert.doesNotMatch(text, /Sending/);
 });

@@ -175,9 +175,10 @@ function redirectOf({ status, headers: { location } }: HttpAnswer, from: URL): U
 }
 
 /** A lookup that finds no secret must not lead to a request without a signature. */
-function readKeys(found: string | readonly string[]): readonly Buffer[] {
-  const keys = [found].flat().map(signingKey);
-  if (keys.length === 0) throw invalidOption("The function for secret must return at least one secret.");
+function readKeys(found: string | readonly string[] | undefined): readonly Buffer[] {
+  const keys = [found ?? []].flat().map(signingKey);
+  if (keys.length === 0)
+    throw invalidOption("The function for secret must return at least one secret. No request was made.");
   return keys;
 }
 

@@ -1,16 +1,19 @@
+import { groupBy } from "../../util/group-by.ts";
 import { textArray } from "../array.ts";
 import { queryByIndex, type StoreCore } from "../connection.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { queueColumns, queueOf, type QueueFilter } from "../queue/queue-name.ts";
 import { notStored, saysKeyIsMissing } from "../sealer.ts";
-import { mostStuck } from "../stuck/failing.ts";
+import { listFailing, mostStuck } from "../stuck/failing.ts";
 import { queueNames } from "../stuck/queue-names.ts";
 
-/** Stored messages or effects whose last attempt failed because a process could not get a payload key. */
+/** Messages or effects whose last attempt failed because a process could not get a payload key. */
 export interface MissingKey extends QueueFilter {
   /** `undefined`: it could not get the current key. */
   readonly keyId: string | undefined;
   readonly count: number;
+  /** Set if they could not be stored, so that their sender must deliver them again. */
+  readonly isUnstored?: true;
   /** Whether no stored row of the queue fails for another reason. */
   readonly isOnlyCause: boolean;
 }
@@ -38,10 +41,26 @@ interface Row extends Omit<MissingKey, "isOnlyCause"> {
 const lacksKey = ({ code, destination, error = "" }: Row): boolean =>
   code === "payload-key-missing" || (destination !== undefined && saysKeyIsMissing(error));
 
+/** Only the current key is needed to store a message. */
+async function unstoredRows(store: StoreCore): Promise<readonly Row[]> {
+  const unstored = (await listFailing(store)).filter(
+    ({ waitsFor, code }) => waitsFor === "sender" && code === "payload-key-missing",
+  );
+  return [...groupBy(unstored, ({ consumer }) => consumer)].map(([consumer, { length }]) => ({
+    consumer,
+    keyId: undefined,
+    code: "payload-key-missing",
+    error: undefined,
+    count: length,
+    isUnstored: true,
+  }));
+}
+
 /** Finds the keys that processes have missed. For effects, the store needs the key of their errors. */
 export async function missingKeys(store: StoreCore): Promise<readonly MissingKey[]> {
   const values = [textArray(await queueNames(store)), notStored];
-  const rows = await openErrors(store, await queryByIndex<Row>(store, failingSql, values));
+  const stored = await openErrors(store, await queryByIndex<Row>(store, failingSql, values));
+  const rows = [...stored, ...(await unstoredRows(store))];
   return rows.filter(lacksKey).map(({ code: _code, error: _error, ...row }) => ({
     ...row,
     isOnlyCause: rows.every((other) => queueOf(other) !== queueOf(row) || lacksKey(other)),

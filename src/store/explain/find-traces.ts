@@ -197,6 +197,13 @@ select * from (
     from inbox.attempt a where a.digest = $1::text::uuid order by a.at desc limit 100) last
  order by at`;
 
+/** By attempt_awaited. These failures do not count as attempts, so they have no `digest`. */
+const uncountedSql = `
+select * from (
+  select a.at, a.outcome, a.code, a.error, a.handler_version as "handlerVersion", a.source, a.status, a.took_ms as "tookMs"
+    from inbox.attempt a where a.queue = $2::text and a.awaited = $1::text::uuid order by a.at desc limit 100) last
+ order by at`;
+
 /** By primary keys, and the first message with the same key by waiting_line. */
 const waitingSql = `
 select ${waitingColumns}, w.slot, s.worker_id::text as "workerId", s.leased_until as "leasedUntil",
@@ -252,7 +259,10 @@ export const findTraces = (store: StoreCore, name: TraceName, digest: string): P
     const queue = queueOf(name)!;
     const [standing] = await connection.rows<Standing>(standingSql, [digest, queue, comparable(name.id)]);
     const { at, inLedger, requestedAt, inBundle, ignoredAt, ...ledger } = standing!;
-    const attempts = await connection.rows<AttemptRow>(attemptsSql, [digest]);
+    let attempts = await connection.rows<AttemptRow>(attemptsSql, [digest]);
+    // Otherwise a message that could be neither applied nor stored would seem never to have arrived.
+    if (attempts.length === 0 && !inLedger && ignoredAt === undefined && name.consumer !== undefined)
+      attempts = await connection.rows<AttemptRow>(uncountedSql, [digest, queue]);
     const [waiting] = await openErrors(store, await connection.rows<WaitFacts>(waitingSql, [digest]));
     return {
       consumer: name.consumer,
