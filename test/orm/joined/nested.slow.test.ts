@@ -76,6 +76,19 @@ for (const name of ["Prisma 7", "Prisma 6"])
     assert.deepEqual([await handle((_, { db }) => write(db)), await takeRows()], ["applied", ["a", "b"]]);
   });
 
+for (const name of ["Prisma 7", "Prisma 6"])
+  test(`${name}: calls behind an SQL error do not hide it`, async (t) => {
+    const { handle, orm, takeRows } = await openScene(t, name, joined);
+    const { order } = orm as { order: { create(args: object): Promise<unknown> } };
+    let codes: unknown[] = [];
+    await handle(async () => {
+      await order.create({ data: { id: "a" } });
+      const results = await Promise.allSettled(["a", "b"].map((id) => order.create({ data: { id } })));
+      codes = results.flatMap((result) => (result.status === "rejected" ? [codeOf(result.reason)] : []));
+    });
+    assert.deepEqual([codes, await takeRows()], [["P2002"], []]);
+  });
+
 test("a batch of postgres.js commits and rolls back with its handler", async (t) => {
   const { handle, orm, takeRows } = await openScene(t, "postgres.js 4", joined);
   const write = (sql: Sql, ...ids: string[]) =>
