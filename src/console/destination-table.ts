@@ -69,7 +69,7 @@ function destinationState(row: QueueStatus): Html {
   if (row.workers === 0) return waitingIn(row) > 0 ? is("bad", "No relay is running") : is("", "Idle");
   if (row.paused > 0) return is("wait", `Backing off for ${duration(row.pausedForMs)}`);
   if (row.rateLimited !== undefined) return is("wait", "At its rate limit");
-  return row.error !== undefined && row.scheduled > 0
+  return row.error !== undefined && row.failed > 0
     ? is("wait", "Last attempt failed")
     : is("good", "Sending");
 }
