@@ -47,7 +47,7 @@ const masks: readonly Mask[] = [
  */
 export function errorShape(code: string, error: string): ErrorShape {
   const text = splitError(error).error.slice(0, readCharacters).split(whichCaused, 1)[0]!.toWellFormed();
-  // The group does not depend on the codes that are kept, so it stays that of entries which earlier releases have stored.
+  // The group does not depend on the codes that are kept, so keeping another code does not split stored groups.
   const group = hash("sha256", `${code}\n${shapeOf(text, [])}`, "hex").slice(0, 16);
   return { shape: shapeOf(text, [standards, ...codes]), group };
 }
