@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox, defineConsumer, doctor, postgres, quarantine } from "../../src/index.ts";
+import { createInbox, createOutbox, defineConsumer, doctor, postgres, quarantine } from "../../src/index.ts";
 import { again, sent } from "../../src/relay/answer.ts";
 import { doneCount, leftCount } from "../../src/store/quarantine/decision.ts";
+import { testDesk } from "../cli/desk.ts";
 import { desk } from "../console/desk.ts";
 import { message, quietly, shop } from "../consumer/support.ts";
 import { keysOf } from "../operate/rekey/support.ts";
-import { testOutbox } from "../outbox/support.ts";
+import { inTransaction, testOutbox } from "../outbox/support.ts";
 import { effect, startRelay, until } from "../relay/support.ts";
 
 const ann = { by: "ann", why: "asked" };
@@ -91,4 +92,22 @@ test("the console does not say that a destination is sending while its attempts 
     (page) => page.text.includes("Last attempt failed"),
   );
   assert.doesNotMatch(text, /Sending/);
+});
+
+test("the doctor's advice ends a backoff whose cause is gone", async (t) => {
+  const { store, pool, inbox } = await testDesk(t);
+  let isBroken = true;
+  const deliver = async () => (isBroken ? again("busy") : sent());
+  const retry = { delayMs: 3_600_000, maxDelayMs: 3_600_000 };
+  const failing = async () =>
+    (await doctor(store, { stuckAfterMs: 0 })).find(({ code }) => code === "keeps-failing");
+  await startRelay(t, { store }, { there: { deliver, retry } });
+  await inTransaction(pool, (tx) => createOutbox({ store, producer: "shop" }).send(tx, effect("mail")));
+  const { fix, commands } = await until(failing);
+  assert.match(fix, /add --retry-now to inbox waiting/);
+  isBroken = false;
+  const waiting = /inbox (waiting .*) --schema/.exec(commands.join("\n"))![1]!;
+  assert.equal((await inbox(...waiting.split(" "), "--retry-now")).code, 0);
+  await until(async () => (await pool.query("select from waiting")).rowCount === 0);
+  assert.equal(await failing(), undefined);
 });

@@ -107,6 +107,20 @@ test("a batch of postgres.js commits and rolls back with its handler", async (t)
   assert.deepEqual([await handle((_, { db }) => everyWay(db)), await takeRows()], ["applied", [..."abcd"]]);
 });
 
+test("a handler goes on after a failed batch of postgres.js in a savepoint", async (t) => {
+  const { handle, takeRows } = await openScene(t, "postgres.js 4", joined);
+  const outcome = await handle(async (_, { db }) => {
+    const sql = db as Sql & { savepoint(work: (sql: Sql) => Promise<unknown>): Promise<unknown> };
+    await sql`insert into orders values ('a')`;
+    await assert.rejects(
+      sql.savepoint((inner) => inner.batch(["b", "a"].map((id) => inner`insert into orders values (${id})`))),
+      { code: "23505" },
+    );
+    await sql`insert into orders values ('c')`;
+  });
+  assert.deepEqual([outcome, await takeRows()], ["applied", ["a", "c"]]);
+});
+
 test("a joined pool's connection takes the error listener that Drizzle 1 adds", async (t) => {
   const { handle, orm, takeRows } = await openScene(t, "Drizzle on pg", joined);
   const outcome = await handle(async () => {
