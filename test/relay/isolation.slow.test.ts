@@ -249,13 +249,14 @@ test("each customer that fails is logged at once, and so is its recovery", async
       ),
     ),
   );
-  const isLogged = (what: string): boolean =>
+  const isLogged = (before: string, after: string): boolean =>
     urls.every((url) =>
       logged.some(
-        (line) => line.startsWith(`warn: "customers" ("${new URL(url).origin}`) && line.includes(what),
+        (line) =>
+          line.startsWith(`warn: ${before}"customers" ("${new URL(url).origin}`) && line.includes(after),
       ),
     );
-  await until(() => isLogged("backs off from"));
+  await until(() => isLogged("The relay backs off from ", ") for "));
   away = false;
-  await until(() => isLogged("answers again."));
+  await until(() => isLogged("", "answers again."));
 });
