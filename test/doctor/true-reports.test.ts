@@ -103,7 +103,7 @@ test("the doctor's advice ends a backoff whose cause is gone", async (t) => {
     (await doctor(store, { stuckAfterMs: 0 })).find(({ code }) => code === "keeps-failing");
   await startRelay(t, { store }, { there: { deliver, retry } });
   await inTransaction(pool, (tx) => createOutbox({ store, producer: "shop" }).send(tx, effect("mail")));
-  const { fix, commands } = await until(failing);
+  const { fix, commands } = (await until(failing))!;
   assert.match(fix, /add --retry-now to inbox waiting/);
   isBroken = false;
   const waiting = /inbox (waiting .*) --schema/.exec(commands.join("\n"))![1]!;
