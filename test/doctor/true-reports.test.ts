@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createInbox, createOutbox, defineConsumer, doctor, postgres, quarantine } from "../../src/index.ts";
-import { again, sent } from "../../src/relay/answer.ts";
+import { again, refused, sent } from "../../src/relay/answer.ts";
 import { doneCount, leftCount } from "../../src/store/quarantine/decision.ts";
+import { queueStatus } from "../../src/store/queue/queue-status.ts";
 import { testDesk } from "../cli/desk.ts";
 import { desk } from "../console/desk.ts";
 import { message, quietly, shop } from "../consumer/support.ts";
@@ -92,6 +93,19 @@ test("the console does not say that a destination is sending while its attempts 
     (page) => page.text.includes("Last attempt failed"),
   );
   assert.doesNotMatch(text, /Sending/);
+});
+
+test("the console does not take a delayed effect for a failed one", async (t) => {
+  const place = await testOutbox(t);
+  await startRelay(t, place, { there: { deliver: async () => refused("no such mailbox") } });
+  await place.commit(async (client) => {
+    await place.outbox.send(client, { ...effect("reminder"), delayMs: 3_600_000 });
+    await place.outbox.send(client, effect("mail"));
+  });
+  await until(async () => (await queueStatus(place.store)).some(({ error }) => error !== undefined));
+  const { text } = await desk(place).get("/");
+  assert.match(text, /Sending/);
+  assert.doesNotMatch(text, /Last attempt failed/);
 });
 
 test("the doctor's advice ends a backoff whose cause is gone", async (t) => {
