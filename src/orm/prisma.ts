@@ -1,9 +1,13 @@
+import { InboxError } from "../errors.ts";
 import { followCalls } from "./follow-calls.ts";
 import type { Answered } from "./handler-scope.ts";
+import { currentTask, isUndone } from "./handler-task.ts";
 import { isJoined } from "./joined-mark.ts";
 import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
 import { finishBatches } from "./prisma-batches.ts";
 import { poolUseOf, type EngineConfig } from "./prisma-pool.ts";
+import { RollbackOrder } from "./prisma-rollbacks.ts";
+import { replaceMethod } from "./replace-method.ts";
 import { loneCall, onlyCounts } from "../util/sql-text/statement-kind.ts";
 
 const scope: unique symbol = Symbol.for("prisma.client.transaction.scope_context") as never;
@@ -72,6 +76,7 @@ function wordFor(action: string): string | undefined {
 interface Calls {
   made: number;
   succeeded: number;
+  readonly order: RollbackOrder;
 }
 
 /** The inbox's open transactions on each engine, by their ids. */
@@ -83,6 +88,24 @@ function counted(calls: Calls | undefined): Answered | undefined {
   if (calls === undefined) return undefined;
   calls.made++;
   return (error) => void (error === undefined && calls.succeeded++);
+}
+
+/** Keeps a write from outliving the rollback of its transaction or savepoint. */
+function orderRollbacks(client: Client, callsIn: ReadonlyMap<string | undefined, Calls>): void {
+  replaceMethod(client._engine, "transaction", (call, args) => {
+    const calls = args[0] === "rollback" ? callsIn.get((args[2] as { readonly id?: string }).id) : undefined;
+    return calls === undefined ? call(args) : calls.order.rollBack(() => call(args));
+  });
+  replaceMethod(client._requestHandler ?? {}, "request", (call, args) => {
+    const request = args[0] as Request;
+    const order = callsIn.get(request.transaction?.id)?.order;
+    if (order === undefined) return call(args);
+    // One branch of a `Promise.all` may go on after another has failed their nested transaction.
+    if (isUndone(currentTask()) && wordFor(request.action ?? "") !== "select")
+      return Promise.reject(new InboxError("transaction-sealed", "This $transaction has been rolled back."));
+    const rawSql = (request.args as { readonly query?: string } | undefined)?.query ?? "";
+    return /^\s*rollback\b/i.test(rawSql) ? order.rollBack(() => call(args)) : order.call(() => call(args));
+  });
 }
 
 /** The inbox limits the time of each handler itself, so Prisma must not. */
@@ -108,6 +131,7 @@ export const prisma: OrmKind<Client, Transaction> = {
     const client = given._originalClient ?? given;
     const callsIn = callsOn.get(client._engine) ?? new Map<string | undefined, Calls>();
     callsOn.set(client._engine, callsIn);
+    orderRollbacks(client, callsIn);
     followCalls(client, "_request", ([request]) => {
       const { transaction, action = "", args } = request as Request;
       const text = wordFor(action) ?? textOf(args);
@@ -138,7 +162,7 @@ export const prisma: OrmKind<Client, Transaction> = {
     let id = "";
     const noted: DbWork<Transaction> = (tx) => {
       id = idOf(tx) ?? "";
-      const calls = { made: 0, succeeded: 0 };
+      const calls = { made: 0, succeeded: 0, order: new RollbackOrder() };
       if (id !== "") callsIn?.set(id, calls);
       callsOf.set(tx, calls);
       return work(tx);

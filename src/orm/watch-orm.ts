@@ -1,5 +1,6 @@
 import { followCalls } from "./follow-calls.ts";
 import { callingHandler, outsideHandlers, type HandlerWatch } from "./handler-scope.ts";
+import { currentTask } from "./handler-task.ts";
 import { callNesting, nestingMethods, runInOrder } from "./nesting.ts";
 import { textOf, type Connecting, type OrmKind, type Sender } from "./orm-kind.ts";
 import { onlyReads } from "./only-reads.ts";
@@ -51,7 +52,8 @@ export const noticing = (db: object, tx: HandlerWatch): object =>
         apply(method, _this, args): unknown {
           const call = (given: unknown[]): unknown => Reflect.apply(method, target, given);
           if (!nestingMethods.has(name)) return call(args);
-          return callNesting(call, withCallback(args), (inner) => noticing(inner, tx));
+          const prepared = name === "$transaction" ? withCallback(args) : args;
+          return callNesting(call, prepared, (inner) => noticing(inner, tx));
         },
       });
     },
@@ -61,10 +63,21 @@ export const noticing = (db: object, tx: HandlerWatch): object =>
     },
   });
 
-/** Prisma would run the array form of `$transaction` outside the handler's transaction. */
+/** Prepares the arguments of Prisma's `$transaction`. Prisma would run the array form outside the handler's transaction. */
 function withCallback(args: unknown[]): unknown[] {
-  const [queries] = args;
-  return Array.isArray(queries) ? args.with(0, () => runInOrder(queries)) : args;
+  const [work] = args;
+  if (Array.isArray(work)) return args.with(0, () => runInOrder(work));
+  if (typeof work !== "function") return args;
+  return args.with(0, async (db: object) => {
+    try {
+      return await (work as (db: object) => unknown)(db);
+    } catch (error) {
+      // Other branches of the callback must stop writing before the rollback, not after it.
+      const task = currentTask();
+      if (task?.parent !== undefined) task.isRolledBack = true;
+      throw error;
+    }
+  });
 }
 
 /** The connections that an ORM uses for a transaction of the inbox, each with that ORM. Several ORMs may share a pool. */

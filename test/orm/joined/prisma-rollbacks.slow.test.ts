@@ -1,0 +1,103 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import type pg from "pg";
+import { codeOf, ignore } from "../../../src/errors.ts";
+import { joined } from "../../../src/joined.ts";
+import type { Scope } from "../../support/cleanup.ts";
+import { fail, openScene } from "./scene.ts";
+
+interface Db {
+  readonly account: Record<"update" | "findFirst" | "findUniqueOrThrow", (args: object) => Promise<unknown>>;
+  $executeRawUnsafe(text: string): Promise<unknown>;
+  $transaction(work: (tx: Db) => Promise<unknown>): Promise<unknown>;
+}
+
+const credit = (db: Db, id: string) =>
+  db.account.update({ where: { id }, data: { balance: { increment: 1 } } });
+const creditAll = (db: Db) => ["missing", "a", "b", "c"].map((id) => credit(db, id));
+const readMissing = (db: Db) => db.account.findUniqueOrThrow({ where: { id: "missing" } });
+
+/** Runs one handler. Resolves with its outcome, and the ids of the accounts and transfers that it has changed. */
+async function play(t: Scope, name: string, isJoined: boolean, handler: (db: Db) => Promise<unknown>) {
+  const scene = await openScene(t, name, isJoined ? joined : (client) => client);
+  const pool = scene.pool as pg.Pool;
+  await pool.query(`
+    create table account (id text primary key, balance int default 0);
+    create table transfer (id text primary key, account_id text);
+    insert into account values ('a'), ('b'), ('c'), ('z')`);
+  const outcome = await scene.handle((_, { db }) => handler((isJoined ? scene.orm : db) as Db).then(ignore));
+  const { rows } = await pool.query<{ id: string }>(
+    "select id from account where balance > 0 union all select id from transfer order by id",
+  );
+  return [outcome === "applied" ? outcome : "failed", ...rows.map(({ id }) => id)];
+}
+
+for (const name of ["Prisma 7", "Prisma 6"])
+  for (const isJoined of [false, true]) {
+    const client = isJoined ? `${name}, joined` : name;
+
+    for (const other of ["a", "missing"])
+      test(`${client}: a failed handler leaves no related row, beside an update of "${other}"`, async (t) => {
+        const result = await play(t, name, isJoined, (db) =>
+          Promise.all([
+            readMissing(db),
+            credit(db, other),
+            db.account.update({ where: { id: "b" }, data: { transfers: { create: { id: "transfer" } } } }),
+          ]),
+        );
+        assert.deepEqual(result, ["failed"]);
+      });
+
+    test(`${client}: a rollback in SQL undoes the calls before it, and none after it`, async (t) => {
+      const result = await play(t, name, isJoined, async (db) => {
+        await db.$executeRawUnsafe("savepoint own");
+        await Promise.all([...creditAll(db), readMissing(db)]).catch(ignore);
+        await Promise.all([db.$executeRawUnsafe("rollback to own"), credit(db, "z")]);
+      });
+      assert.deepEqual(result, ["applied", "z"]);
+    });
+
+    if (name === "Prisma 6" && !isJoined) continue;
+
+    test(`${client}: a failed $transaction undoes its open calls`, async (t) => {
+      const result = await play(t, name, isJoined, async (db) => {
+        await db.$transaction((tx) => Promise.all([...creditAll(tx), readMissing(tx)])).catch(ignore);
+        await credit(db, "z");
+      });
+      assert.deepEqual(result, ["applied", "z"]);
+    });
+
+    test(`${client}: a branch that reads and then writes leaves nothing after its $transaction fails`, async (t) => {
+      const result = await play(t, name, isJoined, async (db) => {
+        let branches: Promise<unknown>[] = [];
+        await db
+          .$transaction((tx) => {
+            branches = [credit(tx, "missing").then(), tx.account.findFirst({}).then(() => credit(tx, "a"))];
+            return Promise.all(branches);
+          })
+          .catch(ignore);
+        await Promise.allSettled(branches);
+        await credit(db, "z");
+      });
+      assert.deepEqual(result, ["applied", "z"]);
+    });
+  }
+
+test("a branch of a failed db.$transaction may still read, but its write is refused", async (t) => {
+  let answers: unknown;
+  const result = await play(t, "Prisma 7", false, async (db) => {
+    let branch: Promise<unknown> | undefined;
+    const rolledBack: Promise<unknown> = db
+      .$transaction((tx) => {
+        branch = rolledBack.then(async () => [
+          await tx.account.findFirst({ where: { id: "a" }, select: { id: true } }),
+          await credit(tx, "a").catch(codeOf),
+        ]);
+        return fail();
+      })
+      .catch(ignore);
+    await rolledBack;
+    answers = await branch;
+  });
+  assert.deepEqual([result, answers], [["applied"], [{ id: "a" }, "transaction-sealed"]]);
+});
