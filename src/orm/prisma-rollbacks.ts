@@ -15,12 +15,17 @@ export class RollbackOrder {
   }
 
   rollBack(send: Send): Promise<unknown> {
-    const answer = this.#track(Promise.allSettled(this.#open).then(send));
+    const answer = this.#track(this.idle().then(send));
     const ended: Promise<void> = answer.catch(ignore).then(() => {
       if (this.#rollback === ended) this.#rollback = undefined;
     });
     this.#rollback = ended;
     return answer;
+  }
+
+  /** Resolves when the calls and rollbacks so far have ended. */
+  idle(): Promise<unknown> {
+    return Promise.allSettled(this.#open);
   }
 
   #track(answer: Promise<unknown>): Promise<unknown> {

@@ -1,4 +1,4 @@
-import { InboxError } from "../errors.ts";
+import { ignore, InboxError } from "../errors.ts";
 import { followCalls } from "./follow-calls.ts";
 import type { Answered } from "./handler-scope.ts";
 import { currentTask, isUndone } from "./handler-task.ts";
@@ -9,6 +9,7 @@ import { poolUseOf, type EngineConfig } from "./prisma-pool.ts";
 import { RollbackOrder } from "./prisma-rollbacks.ts";
 import { replaceMethod } from "./replace-method.ts";
 import { loneCall, onlyCounts } from "../util/sql-text/statement-kind.ts";
+import { within } from "../util/within.ts";
 
 const scope: unique symbol = Symbol.for("prisma.client.transaction.scope_context") as never;
 const formerId: unique symbol = Symbol.for("prisma.client.transaction.id") as never;
@@ -90,7 +91,11 @@ function counted(calls: Calls | undefined): Answered | undefined {
   return (error) => void (error === undefined && calls.succeeded++);
 }
 
-/** Keeps a write from outliving the rollback of its transaction or savepoint. */
+/** How long the open calls of a failed transaction may go on. Then `abortSql` makes PostgreSQL refuse their remaining statements. */
+const lastCallsMs = 100;
+const abortSql = "do $$ begin raise 'The inbox stops the open calls of a failed handler.'; end $$";
+
+/** Keeps a write from outliving the rollback of its transaction or savepoint. Call it once for an engine, or a rollback waits for itself. */
 function orderRollbacks(client: Client, callsIn: ReadonlyMap<string | undefined, Calls>): void {
   replaceMethod(client._engine, "transaction", (call, args) => {
     const calls = args[0] === "rollback" ? callsIn.get((args[2] as { readonly id?: string }).id) : undefined;
@@ -99,11 +104,11 @@ function orderRollbacks(client: Client, callsIn: ReadonlyMap<string | undefined,
   replaceMethod(client._requestHandler ?? {}, "request", (call, args) => {
     const request = args[0] as Request;
     const order = callsIn.get(request.transaction?.id)?.order;
-    if (order === undefined) return call(args);
+    const rawSql = (request.args as { readonly query?: string } | undefined)?.query ?? "";
+    if (order === undefined || rawSql === abortSql) return call(args);
     // One branch of a `Promise.all` may go on after another has failed their nested transaction.
     if (isUndone(currentTask()) && wordFor(request.action ?? "") !== "select")
       return Promise.reject(new InboxError("transaction-sealed", "This $transaction has been rolled back."));
-    const rawSql = (request.args as { readonly query?: string } | undefined)?.query ?? "";
     return /^\s*rollback\b/i.test(rawSql) ? order.rollBack(() => call(args)) : order.call(() => call(args));
   });
 }
@@ -130,8 +135,8 @@ export const prisma: OrmKind<Client, Transaction> = {
     // Clients that were made of this one with $extends share it.
     const client = given._originalClient ?? given;
     const callsIn = callsOn.get(client._engine) ?? new Map<string | undefined, Calls>();
+    if (!callsOn.has(client._engine)) orderRollbacks(client, callsIn);
     callsOn.set(client._engine, callsIn);
-    orderRollbacks(client, callsIn);
     followCalls(client, "_request", ([request]) => {
       const { transaction, action = "", args } = request as Request;
       const text = wordFor(action) ?? textOf(args);
@@ -165,7 +170,11 @@ export const prisma: OrmKind<Client, Transaction> = {
       const calls = { made: 0, succeeded: 0, order: new RollbackOrder() };
       if (id !== "") callsIn?.set(id, calls);
       callsOf.set(tx, calls);
-      return work(tx);
+      return work(tx).catch(async (error: unknown) => {
+        if (!(await within(calls.order.idle(), lastCallsMs)))
+          await tx.$executeRawUnsafe(abortSql).catch(ignore);
+        throw error;
+      });
     };
     try {
       await client.$transaction(noted, { maxWait: connectTimeoutMs, timeout: longestTimeoutMs });

@@ -4,6 +4,8 @@ import type pg from "pg";
 import { codeOf, ignore } from "../../../src/errors.ts";
 import { joined } from "../../../src/joined.ts";
 import type { Scope } from "../../support/cleanup.ts";
+import { inTime, until } from "../../support/wait.ts";
+import type { Prisma } from "./clients.ts";
 import { fail, openScene } from "./scene.ts";
 
 interface Db {
@@ -101,3 +103,35 @@ test("a branch of a failed db.$transaction may still read, but its write is refu
   });
   assert.deepEqual([result, answers], [["applied"], [{ id: "a" }, "transaction-sealed"]]);
 });
+
+for (const name of ["Prisma 7", "Prisma 6"]) {
+  test(`${name}: consumers roll back although one has an extension of the other's client`, async (t) => {
+    const { handle, orm, takeRows } = await openScene(t, name, (client) => client);
+    for (const client of [orm, (orm as Prisma).$extends({})]) {
+      const outcome = handle((_, { db }) => (db as Prisma).order.create({ data: { id: "a" } }).then(fail), {
+        orm: () => client,
+      });
+      assert.match(await inTime("it rolled back", outcome), /midway/);
+    }
+    assert.deepEqual(await takeRows(), []);
+  });
+
+  for (const end of ["throws", "times out"])
+    test(`${name}: a handler that ${end} during a long batch does not wait for the rest`, async (t) => {
+      const scene = await openScene(t, name, (client) => client);
+      const pool = scene.pool as pg.Pool;
+      await pool.query("create sequence calls");
+      const hasBegun = async () => (await pool.query("select from calls where is_called")).rowCount === 1;
+      const slowWrite = "insert into orders select nextval('calls') from pg_sleep(0.1)";
+      const outcome = await scene.handle(
+        async (_, { db }) => {
+          const calls = Array.from({ length: 200 }, () => (db as Db).$executeRawUnsafe(slowWrite));
+          await Promise.all(end === "throws" ? [...calls, until(hasBegun).then(fail)] : calls);
+        },
+        end === "throws" ? {} : { handlerTimeoutMs: 500 },
+      );
+      const { rows } = await pool.query("select last_value < 200 as stopped from calls");
+      assert.match(outcome, end === "throws" ? /midway/ : /handler-timeout/);
+      assert.deepEqual([rows, await scene.takeRows()], [[{ stopped: true }], []]);
+    });
+}
