@@ -85,6 +85,25 @@ for (const [name, protect] of Object.entries(protections))
     assert.deepEqual([await bookings(), await admin.listWaiting({})], [["evt_1", "evt_2"], []]);
   });
 
+for (const [outcome, version] of Object.entries({ superseded: 2, duplicate: 1 }))
+  test(`with versions, a ${outcome} repeat removes its copy`, async (t) => {
+    const protect = versions({
+      entity: () => "invoice",
+      version: ({ id }) => (id === "evt_1" ? 1 : version),
+    });
+    const { state, status, admin, bookings } = await hook(t, { protect });
+    assert.equal(await status(), 500);
+    state.trouble = undefined;
+    const newer = signed(cases.stripe, { json: { id: "evt_2", data: { object: { id: "in_2" } } } });
+    assert.deepEqual([await status(newer), (await admin.listWaiting({})).length], [204, 1]);
+    assert.equal(await status(), 204);
+    await until(async () => (await admin.listWaiting({})).length === 0);
+    assert.deepEqual(
+      [await status(), await bookings(), await admin.stuck({ afterMs: 0 })],
+      [204, ["evt_2"], []],
+    );
+  });
+
 test("a worker's attempts at the copy are ten minutes apart, and leave the sender its own", async (t) => {
   const { state, status, statuses, admin, bookings, work } = await hook(t);
   await status();
