@@ -1,21 +1,31 @@
 // A rollback keeps its place among the calls of a transaction: it waits for earlier calls, and later calls wait for it.
 // Prisma alone sends it at once. The remaining statements of an open call would then run after it, and be committed.
 import { ignore } from "../errors.ts";
+import { within } from "../util/within.ts";
 
 type Send = () => unknown;
 
+/** How long a rollback lets open calls go on before it aborts them. */
+const lastCallsMs = 100;
+
 /** Orders the calls and rollbacks of one of Prisma's transactions. Calls do not wait for each other, so Prisma can still batch them. */
 export class RollbackOrder {
+  readonly #abort: () => Promise<unknown>;
   readonly #open = new Set<Promise<unknown>>();
   /** The last rollback, until it has ended. Never rejects. */
   #rollback: Promise<void> | undefined;
+
+  /** `abort` sends a statement that fails, so that PostgreSQL refuses all others until the rollback. */
+  constructor(abort: () => Promise<unknown>) {
+    this.#abort = abort;
+  }
 
   call(send: Send): Promise<unknown> {
     return this.#track(this.#rollback?.then(send) ?? Promise.resolve(send()));
   }
 
   rollBack(send: Send): Promise<unknown> {
-    const answer = this.#track(this.idle().then(send));
+    const answer = this.#track(this.#endOpenCalls().then(send));
     const ended: Promise<void> = answer.catch(ignore).then(() => {
       if (this.#rollback === ended) this.#rollback = undefined;
     });
@@ -23,9 +33,10 @@ export class RollbackOrder {
     return answer;
   }
 
-  /** Resolves when the calls and rollbacks so far have ended. */
-  idle(): Promise<unknown> {
-    return Promise.allSettled(this.#open);
+  async #endOpenCalls(): Promise<void> {
+    const ended = Promise.allSettled(this.#open);
+    if (!(await within(ended, lastCallsMs))) await this.#abort().catch(ignore);
+    await ended;
   }
 
   #track(answer: Promise<unknown>): Promise<unknown> {

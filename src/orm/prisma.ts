@@ -1,6 +1,6 @@
-import { ignore, InboxError } from "../errors.ts";
+import { InboxError } from "../errors.ts";
 import { followCalls } from "./follow-calls.ts";
-import type { Answered } from "./handler-scope.ts";
+import { outsideHandlers, type Answered } from "./handler-scope.ts";
 import { currentTask, isUndone } from "./handler-task.ts";
 import { isJoined } from "./joined-mark.ts";
 import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
@@ -9,7 +9,6 @@ import { poolUseOf, type EngineConfig } from "./prisma-pool.ts";
 import { RollbackOrder } from "./prisma-rollbacks.ts";
 import { replaceMethod } from "./replace-method.ts";
 import { loneCall, onlyCounts } from "../util/sql-text/statement-kind.ts";
-import { within } from "../util/within.ts";
 
 const scope: unique symbol = Symbol.for("prisma.client.transaction.scope_context") as never;
 const formerId: unique symbol = Symbol.for("prisma.client.transaction.id") as never;
@@ -91,9 +90,7 @@ function counted(calls: Calls | undefined): Answered | undefined {
   return (error) => void (error === undefined && calls.succeeded++);
 }
 
-/** How long the open calls of a failed transaction may go on. Then `abortSql` makes PostgreSQL refuse their remaining statements. */
-const lastCallsMs = 100;
-const abortSql = "do $$ begin raise 'The inbox stops the open calls of a failed handler.'; end $$";
+const abortSql = "do $$ begin raise 'The inbox stops the open calls before a rollback.'; end $$";
 
 /** Keeps a write from outliving the rollback of its transaction or savepoint. Call it once for an engine, or a rollback waits for itself. */
 function orderRollbacks(client: Client, callsIn: ReadonlyMap<string | undefined, Calls>): void {
@@ -167,14 +164,13 @@ export const prisma: OrmKind<Client, Transaction> = {
     let id = "";
     const noted: DbWork<Transaction> = (tx) => {
       id = idOf(tx) ?? "";
-      const calls = { made: 0, succeeded: 0, order: new RollbackOrder() };
+      const order = new RollbackOrder(() =>
+        outsideHandlers(async () => await tx.$executeRawUnsafe(abortSql)),
+      );
+      const calls = { made: 0, succeeded: 0, order };
       if (id !== "") callsIn?.set(id, calls);
       callsOf.set(tx, calls);
-      return work(tx).catch(async (error: unknown) => {
-        if (!(await within(calls.order.idle(), lastCallsMs)))
-          await tx.$executeRawUnsafe(abortSql).catch(ignore);
-        throw error;
-      });
+      return work(tx);
     };
     try {
       await client.$transaction(noted, { maxWait: connectTimeoutMs, timeout: longestTimeoutMs });

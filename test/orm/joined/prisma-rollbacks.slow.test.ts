@@ -116,22 +116,23 @@ for (const name of ["Prisma 7", "Prisma 6"]) {
     assert.deepEqual(await takeRows(), []);
   });
 
-  for (const end of ["throws", "times out"])
+  for (const end of ["throws", "times out", ...(name === "Prisma 7" ? ["fails a $transaction"] : [])])
     test(`${name}: a handler that ${end} during a long batch does not wait for the rest`, async (t) => {
       const scene = await openScene(t, name, (client) => client);
       const pool = scene.pool as pg.Pool;
       await pool.query("create sequence calls");
       const hasBegun = async () => (await pool.query("select from calls where is_called")).rowCount === 1;
       const slowWrite = "insert into orders select nextval('calls') from pg_sleep(0.1)";
+      async function batch(db: Db) {
+        const calls = Array.from({ length: 200 }, () => db.$executeRawUnsafe(slowWrite));
+        await Promise.all(end === "times out" ? calls : [...calls, until(hasBegun).then(fail)]);
+      }
       const outcome = await scene.handle(
-        async (_, { db }) => {
-          const calls = Array.from({ length: 200 }, () => (db as Db).$executeRawUnsafe(slowWrite));
-          await Promise.all(end === "throws" ? [...calls, until(hasBegun).then(fail)] : calls);
-        },
-        end === "throws" ? {} : { handlerTimeoutMs: 500 },
+        (_, { db }) => (end === "fails a $transaction" ? (db as Db).$transaction(batch) : batch(db as Db)),
+        end === "times out" ? { handlerTimeoutMs: 500 } : {},
       );
       const { rows } = await pool.query("select last_value < 200 as stopped from calls");
-      assert.match(outcome, end === "throws" ? /midway/ : /handler-timeout/);
+      assert.match(outcome, end === "times out" ? /handler-timeout/ : /midway/);
       assert.deepEqual([rows, await scene.takeRows()], [[{ stopped: true }], []]);
     });
 }
