@@ -1,0 +1,81 @@
+// Compares what the database holds after a program with what the program's calls have reported.
+import type { Call, Trace } from "./interpret.ts";
+
+export interface Finding {
+  /** For example `row-lost`. */
+  readonly kind: string;
+  /** Set if a guide documents it. */
+  readonly limit?: string | undefined;
+}
+
+export interface Stored {
+  /** Each row, with the id of the transaction that wrote it. */
+  readonly rows: ReadonlyMap<string, string>;
+  /** Missing for a program that has run without the inbox. */
+  readonly effects?: ReadonlySet<string>;
+  /** The id of the transaction that stored the message's id. */
+  readonly claim?: string | undefined;
+}
+
+const thingOf = ({ kind }: Call): string =>
+  kind === "send" ? "effect" : kind === "afterCommit" ? "callback" : "row";
+
+const overlap = (one: Call, other: Call): boolean =>
+  one.began < (other.ended ?? Infinity) && other.began < (one.ended ?? Infinity);
+
+function limitOfLoss(call: Call, { calls }: Trace): string | undefined {
+  const isRolledBackBeside = (other: Call): boolean =>
+    other.kind === "manual" && other.ok === false && overlap(call, other);
+  return thingOf(call) !== "row" && calls.some(isRolledBackBeside)
+    ? "an effect or callback beside a transaction without a callback"
+    : undefined;
+}
+
+function limitOfSurvival(call: Call, undoer: Call, { calls }: Trace): string | undefined {
+  const isEarlierSqlError = (other: Call): boolean =>
+    other.kind === "duplicate" && other.began < call.began && other.ended! > undoer.began;
+  return call.kind === "send" && calls.some(isEarlierSqlError) ? "an effect after an SQL error" : undefined;
+}
+
+/** Judges one row, effect or callback of the run that was committed. */
+function judgeThing(call: Call, trace: Trace, exists: boolean): Finding | undefined {
+  const thing = thingOf(call);
+  const undoer = call.within.findLast(({ ok }) => ok === false);
+  const outlives = (call.ended ?? Infinity) > trace.endedAt!;
+  if (undoer !== undefined)
+    return exists
+      ? { kind: `${thing}-survives-rollback`, limit: limitOfSurvival(call, undoer, trace) }
+      : undefined;
+  // An entity that is only persisted after the last flush was never sent.
+  if (call.ok && !exists && !(call.kind === "persist" && outlives))
+    return { kind: `${thing}-lost`, limit: limitOfLoss(call, trace) };
+  return call.ok === false && exists && !outlives ? { kind: `${thing}-of-failed-call` } : undefined;
+}
+
+/** `traces` has one entry for each run of the handler. Only the last run of an applied message may leave anything. */
+export function judge(
+  traces: readonly Trace[],
+  isApplied: boolean,
+  { rows, effects, claim }: Stored,
+): Finding[] {
+  const findings: (Finding | undefined)[] = [];
+  for (const trace of traces) {
+    const counts = isApplied && trace === traces.at(-1);
+    if (trace.open > 0) findings.push({ kind: "hangs" });
+    if (new Set(trace.callbacks).size < trace.callbacks.length) findings.push({ kind: "callback-twice" });
+    for (const call of trace.calls) {
+      const thing = thingOf(call);
+      if (thing !== "row" && effects === undefined) continue;
+      for (const name of call.names) {
+        const exists = rows.has(name) || effects?.has(name) === true || trace.callbacks.includes(name);
+        if (counts) findings.push(judgeThing(call, trace, exists));
+        else if (exists) findings.push({ kind: `${thing}-survives-message` });
+        if (counts && claim && rows.has(name) && call.ended! < trace.endedAt! && rows.get(name) !== claim)
+          findings.push({ kind: "row-in-other-transaction" });
+      }
+      if (counts && call.missed && call.within.every(({ ok }) => ok) && rows.has(call.missed.names[0]!))
+        findings.push({ kind: "read-misses-own-write" });
+    }
+  }
+  return findings.filter((finding) => finding !== undefined);
+}
