@@ -81,7 +81,56 @@ export const settingsOf090: Readonly<Record<string, Setting>> = {
   "migration-tools 0": { untyped },
 };
 
+/** Next.js finds the reader's own files without their extension. */
+const inNextJs: Setting = {
+  untyped: /^Relative import paths need explicit file extensions|implicitly has an 'any/,
+};
+
+/** The same for 0.10.0. */
+export const settingsOf0100: Readonly<Record<string, Setting>> = {
+  ...settingsOf090,
+  "existing-application 0": inNextJs,
+  "existing-application 1": inNextJs,
+  "existing-application 2": unknownNames,
+  "existing-application 3": {
+    before: `import type Stripe from "stripe";
+import { byType, defineConsumer, ignored } from "transactional-inbox";
+import { stripe } from "transactional-inbox/senders";
+declare const findTeam: (customer: unknown) => Promise<unknown>, addCredits: (invoice: Stripe.Invoice) => Promise<void>;
+defineConsumer({ name: "billing", pool, routes: { stripe: { webhook: stripe<Stripe.Event>({ secret }), handler: byType({`,
+    after: '}, { others: "ignore" }) } } });',
+  },
+  "existing-application 4": {
+    before: `import { detached } from "transactional-inbox/joined";
+declare const flushUsage: () => void;
+let timer: NodeJS.Timeout | undefined;`,
+  },
+  "lower-level 2": { before: "declare const refund: MessageHandler;" },
+  "outbox 1": {
+    before: `import type { Consumer } from "transactional-inbox";
+declare const shop: Consumer, tx: pg.PoolClient, order: string, json: object;`,
+  },
+  "drivers 8": {
+    before: `import { createTestKit } from "transactional-inbox/testing";
+declare const prepare: () => Promise<void>;`,
+  },
+  "drivers 9": {
+    before: `import { AsyncLocalStorage } from "node:async_hooks";
+import { defineConsumer } from "transactional-inbox";
+const currentTx = new AsyncLocalStorage<unknown>();
+defineConsumer({ name: "billing", pool, routes: { orders: { handler() {} } },`,
+    after: "});",
+  },
+  "resending 0": {
+    before: `import { defineConsumer } from "transactional-inbox";
+defineConsumer({ name: "shop", pool,`,
+    after: "});",
+  },
+  "pubsub 1": wholeRoute,
+};
+
 /** Each has lines for two places of a program. */
 export const notPrograms: readonly string[] = releasesFrom("02e4e385")
   .flatMap((commit) => [1, 2, 3, 4, 5, 6].map((i) => `${commit} drivers ${i}`))
-  .concat(releasesFrom("c6d1c702").map((commit) => `${commit} drivers 7`));
+  .concat(releasesFrom("c6d1c702", "c9d4734a").map((commit) => `${commit} drivers 7`))
+  .concat(releasesFrom("a60baeff").flatMap((commit) => [`${commit} drivers 0`, `${commit} kafka 0`]));

@@ -10,6 +10,7 @@ import {
   settingsOf060,
   settingsOf070,
   settingsOf090,
+  settingsOf0100,
 } from "./examples-of-050.ts";
 
 /** A block as a program. It exports its variables as `declared`. */
@@ -331,6 +332,7 @@ const settingsOfModules: Partial<Record<Released, Readonly<Record<string, Settin
   "2f2d290d": settingsOf060,
   e3030e72: settingsOf070,
   c9d4734a: settingsOf090,
+  a60baeff: settingsOf0100,
 };
 
 function examplesOf(commit: Released): readonly Example[] {
