@@ -23,26 +23,26 @@ function cover(count: number, untested: readonly string[] = []): Played[] {
   return played;
 }
 
-test("the 32 seeds of CI have every setup, every kind of step and every required combination", () => {
-  const played = cover(32);
-  assert.equal(played.length, 32);
+test("the 36 seeds of CI have every setup, every kind of step and every required combination", () => {
+  const played = cover(36);
+  assert.equal(played.length, 36);
   assert.deepEqual(gapsIn(coverageOf(candidates, played)), []);
 });
 
 test("a promise that no history puts to the test is a gap, also after the spare seeds", () => {
-  const played = cover(32, ["decisions hold"]);
-  assert.equal(played.length, 34);
+  const played = cover(36, ["decisions hold"]);
+  assert.equal(played.length, 38);
   assert.deepEqual(gapsIn(coverageOf(candidates, played)), ["promise: decisions hold"]);
 });
 
 test("a spare history repeats the step that an untested promise needs", () => {
-  const { plan } = cover(32, ["an explanation is true"]).at(-1)!;
+  const { plan } = cover(36, ["an explanation is true"]).at(-1)!;
   assert.equal(plan.setup.protect, "ids");
   assert.equal(plan.steps.filter(({ kind }) => kind === "explain").length, 4);
 });
 
 test("a step that was planned and not possible is a gap", () => {
-  const played = cover(32);
+  const played = cover(36);
   for (const { journal } of played) journal.stepsDone.delete("cleanup");
   assert.deepEqual(gapsIn(coverageOf(candidates, played)), ["step: cleanup"]);
 });

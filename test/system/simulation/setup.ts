@@ -117,6 +117,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
   const recent = from !== "4b8679f";
   const modern = isSince(from ?? release, "80943bf5");
   const since040 = isSince(from ?? release, "bdd1d3b9");
+  const since0100 = isSince(from ?? release, "a60baeff");
   const current = since040 || (from === undefined && modern);
   const kafka = current ? 1 : 0;
   const broker =
@@ -175,8 +176,8 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     byType,
     ignoresCopies: knowsEarly && isSince(from ?? release, "2f2d290d"),
     // A copy of an applied message is a conflict before its handler can ignore it.
-    returnsIgnored: chance("returnsIgnored", 0.5) && byType && !knowsEarly && (from ?? release) === "src",
-    joined: chance("joined", 0.6) && client !== "pg" && form !== "statements" && (from ?? release) === "src",
+    returnsIgnored: chance("returnsIgnored", 0.5) && byType && !knowsEarly && since0100,
+    joined: chance("joined", 0.6) && client !== "pg" && form !== "statements" && since0100,
     callbacks: chance("callbacks", 0.3) && recent,
     stamps: chance("stamps", 0.4),
     protect,
@@ -195,7 +196,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     declared,
     history: chance("history", 0.8) && isSince(release, "e3030e72"),
     // The check needs the outcomes of effects, which are deleted with their ids.
-    sentHistory: chance("sentHistory", 0.6) && declared && !forgets && (from ?? release) === "src",
+    sentHistory: chance("sentHistory", 0.6) && declared && !forgets && since0100,
     startService: chance("startService", 0.3),
     relay,
     scheduled,
