@@ -40,8 +40,7 @@ export function createContext(
   const mode = fingerprintMode(options.fingerprint);
   const { log } = settings;
   store.driver.warnThrough?.((text) => log.warnOnce(text));
-  const schemaWarning = settings.orm?.schemaWarning(store.schema);
-  if (schemaWarning !== undefined) share(schemaWarning, () => log).warnOnce(schemaWarning);
+  for (const text of settings.orm?.warnings(store.schema) ?? []) share(text, () => log).warnOnce(text);
   const pace = new Pace(settings, limits.slowStart);
   const keyOwners = new KeyOwners(consumer, settings.formerConsumer);
   const breakers = new HandlerBreakers(settings, { store, queue: consumer, log });

@@ -1,11 +1,11 @@
 import { invalidOption } from "../errors.ts";
-import { chooseReader, type WithReplicas } from "./drizzle-replicas.ts";
+import { chooseReader, hidesReads, type WithReplicas } from "./drizzle-replicas.ts";
 import { isInHandler } from "./handler-task.ts";
 import { isJoined, plainOf } from "./joined-mark.ts";
-import { callBefore, hasMethods, type DbWork, type OrmKind, type Queries } from "./orm-kind.ts";
+import { callBefore, hasMethods, missingIn, type DbWork, type OrmKind, type Queries } from "./orm-kind.ts";
 import { pgClientOn } from "./pg-client-on.ts";
 import { ifConfigured } from "./pg-pool.ts";
-import { postgresJsOn, type PostgresJs } from "./postgres-js-on.ts";
+import { postgresJs, postgresJsOn, type PostgresJs } from "./postgres-js-on.ts";
 import { classOf, families } from "./watch-family.ts";
 
 interface Session {
@@ -90,8 +90,17 @@ export const drizzle: OrmKind<Database, Database> = {
       return false;
     });
   },
+  lacks: (db) => [
+    ...missingIn(db._, "session.transaction", "session.dialect"),
+    ...(postgresJs.isOrm(db._.session.client) ? postgresJs.lacks!(db._.session.client as PostgresJs) : []),
+  ],
+  joinWarning: (db) => (isJoined(db._.session.client) && hidesReads(db) ? partlyJoined : undefined),
   transaction: (db, work) => db.transaction(work),
 };
+
+const partlyJoined =
+  "This Drizzle database is only partly joined: its wrapper sends reads elsewhere, so they miss a handler's own changes. " +
+  "Use Drizzle's withReplicas, or read through the primary in handlers.";
 
 /** The sessions of Drizzle's drivers whose clients are made from `pg`. */
 const pgSessions = ["NodePgSession", "NeonSession", "VercelPgSession", "NetlifyDbWsSession"];

@@ -1,4 +1,5 @@
 // Code that gets no handler's context finds its handler here. Two copies of this package share these objects, so only add to their members.
+import { InboxError } from "../errors.ts";
 import { tasks } from "./handler-scope.ts";
 import type { Queries } from "./orm-kind.ts";
 
@@ -26,13 +27,23 @@ export interface HandlerRun {
 export interface Task {
   readonly run: HandlerRun;
   readonly parent?: Task;
+  /** Whether it is a nested transaction that has not ended. */
+  isOpen?: boolean;
+  /** The name of the savepoint that is its transaction. */
+  savepoint?: string;
+  isInCallback?: boolean;
+  /** Whether its transaction has failed. All its work is then undone, also the work of branches that go on. */
   isRolledBack?: boolean;
+  /** The tick at which its code rolled back by hand. The work that follows belongs to the transaction around it. */
+  rolledBackAt?: number;
+  /** For a transaction without a callback: the task that uses its object. */
+  usedFrom?: Task | undefined;
+  /** The last transaction that `callNesting` has opened inside it. */
+  lastNested?: { readonly task: Task; readonly ended: PromiseLike<void> };
   /** Set once a joined client has begun a transaction in it. */
   transaction?: { send(text: string): Promise<unknown> | undefined; readonly isOpen: boolean };
   /** Prisma's description of the handler's transaction, once a call has needed it. */
   prismaTransaction?: object | undefined;
-  /** The calls of a joined Prisma client in its transaction. */
-  calls?: unknown[];
   /** Resolves when the last transaction that a joined client has asked for inside it has ended. */
   lastChild?: Promise<void>;
 }
@@ -47,12 +58,6 @@ export const isInHandler = (): boolean => (currentTask()?.run.state ?? "committe
 /** Runs work, and whatever that calls or awaits, as part of a task. */
 export const inTask = <T>(task: Task, work: () => T): T => tasks.storage.run(task, work);
 
-/** Runs work as a new task inside the current one, if a handler is running. */
-export function inSubtask<T>(work: () => T): T {
-  const parent = currentTask();
-  return parent?.run.state === "running" ? inTask({ run: parent.run, parent }, work) : work();
-}
-
 /** Whether `task` is `outer`, or lies inside it. */
 export const isWithin = (task: Task | undefined, outer: Task): boolean =>
   task !== undefined && (task === outer || isWithin(task.parent, outer));
@@ -60,3 +65,18 @@ export const isWithin = (task: Task | undefined, outer: Task): boolean =>
 /** Whether a nested transaction has undone the work of this task. */
 export const isUndone = (task: Task | undefined): boolean =>
   task !== undefined && (task.isRolledBack === true || isUndone(task.parent));
+
+/** The error for work of a task that is undone. */
+export const undoneError = (): InboxError =>
+  new InboxError(
+    "transaction-sealed",
+    "This nested transaction has been rolled back, so its branches cannot write any more.",
+  );
+
+/** Runs a call on the object of a nested transaction. A transaction without a callback is used from outside its task. */
+export function asPartOf<T>(task: Task | undefined, call: () => T): T {
+  const caller = currentTask();
+  if (task === undefined || isWithin(caller, task)) return call();
+  task.usedFrom = caller;
+  return inTask(task, call);
+}

@@ -1,9 +1,11 @@
 import { outsideHandlers } from "./handler-scope.ts";
 import { isJoined } from "./joined-mark.ts";
+import { followKnexClient } from "./knex-nesting.ts";
 import {
   callBefore,
   hasMethods,
   hasSettings,
+  missingIn,
   type DbWork,
   type OrmKind,
   type OwnConnections,
@@ -52,7 +54,9 @@ export const knex: OrmKind<Knex, Knex> = {
   }),
   sourceOf: ({ client }) => client,
   driverOf: () => "pg",
-  on: (db, tx, work) => db.transaction(work, { connection: pgClientOn(tx) }),
+  on: (db, tx, work) =>
+    db.transaction((trx) => (followKnexClient(trx.client), work(trx)), { connection: pgClientOn(tx) }),
+  lacks: ({ client }) => missingIn(client, "acquireConnection", "transaction", "query", "_query"),
   configured({ client }): OwnConnections | undefined {
     const { pool, config, connectionSettings } = client;
     if (

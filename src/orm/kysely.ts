@@ -1,6 +1,6 @@
 import { isJoined } from "./joined-mark.ts";
 import { kyselyConnectionOn, type Answer, type CompiledQuery, type Connection } from "./kysely-connection.ts";
-import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { callBefore, hasMethods, missingIn, type DbWork, type OrmKind } from "./orm-kind.ts";
 import { classOf, families } from "./watch-family.ts";
 
 export interface Executor {
@@ -55,6 +55,7 @@ export const kysely: OrmKind<Kysely, Kysely> = {
       .transaction()
       .execute(work);
   },
+  lacks: (db) => missingIn(db.getExecutor(), "adapter", "provideConnection", "withConnectionProvider"),
   sourceOf: (db) => db.getExecutor().adapter,
   watch(db, calls) {
     const executor = db.getExecutor();

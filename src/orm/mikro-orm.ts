@@ -1,6 +1,8 @@
 import { knex, type Knex } from "./knex.ts";
 import { kysely, type Kysely } from "./kysely.ts";
-import { endingThrough, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { callNesting } from "./nesting.ts";
+import { endingThrough, hasMethods, missingIn, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { replaceMethod } from "./replace-method.ts";
 
 interface EntityManager {
   /** Knex's transaction in version 6, and Kysely's in version 7. */
@@ -42,6 +44,8 @@ export const mikroOrm: OrmKind<MikroOrm, EntityManager> = {
   },
   watch({ em }, calls) {
     const connection = em.getConnection();
+    // Each manager and the decorator come here, unless their propagation makes no savepoint.
+    replaceMethod(connection, "transactional", (call, args) => callNesting(call, args, {}));
     if (connection.getKnex !== undefined) knex.watch(connection.getKnex(), calls);
     else kysely.watch(connection.getClient!(), calls);
   },
@@ -56,6 +60,7 @@ export const mikroOrm: OrmKind<MikroOrm, EntityManager> = {
     return [connection, "executeQuery"];
   },
   transaction: ({ em }, work) => em.fork().transactional(work),
+  lacks: ({ em }) => missingIn(em.getConnection(), "transactional"),
   schemaWarning: ({ config, em }, schema) =>
     config && schemaWarning(config.getAll(), schema, em.getConnection().getKnex === undefined),
   usesContext: true,

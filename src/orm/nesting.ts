@@ -1,6 +1,7 @@
 // All nested transactions of a handler use one connection. Each gets its own task, so that the inbox knows whose writes a rollback undoes.
+import { ignore } from "../errors.ts";
 import { isThenable } from "../util/is-thenable.ts";
-import { currentTask, inSubtask } from "./handler-task.ts";
+import { currentTask, inTask, isUndone, undoneError, type Task } from "./handler-task.ts";
 import { replaceMethod } from "./replace-method.ts";
 
 /** The methods with which ORMs run a callback in a nested transaction. */
@@ -8,51 +9,65 @@ export const nestingMethods: ReadonlySet<string | symbol> = new Set([
   "transaction",
   "$transaction",
   "savepoint",
-  "transactional",
 ]);
+
+/** How the nested transactions of one client differ. */
+export interface Nesting {
+  /** Prepares the `db` that a callback gets. */
+  readonly inner?: (db: object, task: Task) => object;
+  /** Whether the client would fail if a transaction began beside this open one. The new transaction then waits for its end. */
+  readonly collidesWith?: ((sibling: Task) => boolean) | undefined;
+}
 
 type Work = (db: object, ...rest: readonly unknown[]) => unknown;
 
-/** Calls such a method with `args`. `inner` prepares the `db` that its callback gets. */
-export function callNesting(
-  call: (args: unknown[]) => unknown,
-  args: unknown[],
-  inner: (db: object) => object,
-): unknown {
+/** Calls a method that opens a nested transaction around a callback, which is one of `args`. */
+export function callNesting(call: (args: unknown[]) => unknown, args: unknown[], nesting: Nesting): unknown {
   const at = args.findIndex((arg) => typeof arg === "function");
-  if (at < 0 || currentTask()?.run.state !== "running") return call(args);
-  const work: Work = (db, ...rest) => (args[at] as Work)(inner(db), ...rest);
-  return inSubtask(() => {
-    const task = currentTask()!;
-    const result = call(args.with(at, work));
-    if (!(result instanceof Promise)) {
-      // The result of Knex has methods of its own, so it must stay as it is.
-      if (isThenable(result)) result.then(undefined, () => (task.isRolledBack = true));
-      return result;
-    }
-    return result.catch((error: unknown) => {
-      task.isRolledBack = true;
+  const parent = currentTask();
+  if (at < 0 || parent?.run.state !== "running") return call(args);
+  const task: Task = { run: parent.run, parent, isOpen: true };
+  const work: Work = (db, ...rest) =>
+    inCallback(task, () => (args[at] as Work)(nesting.inner?.(db, task) ?? db, ...rest));
+  const begin = (): unknown =>
+    isUndone(parent) ? Promise.reject(undoneError()) : inTask(task, () => call(args.with(at, work)));
+  const sibling = parent.lastNested;
+  const waits = sibling?.task.isOpen === true && nesting.collidesWith?.(sibling.task) === true;
+  const result = waits ? sibling.ended.then(begin) : begin();
+  if (!isThenable(result)) return result;
+  const settled = result.then(
+    (value) => ((task.isOpen = false), value),
+    (error: unknown) => {
+      task.isOpen = false;
+      // Its rollback may have been refused, or may have gone to another savepoint.
+      if (task.savepoint !== undefined && task.rolledBackAt === undefined) task.isRolledBack = true;
       throw error;
-    });
-  });
+    },
+  );
+  parent.lastNested = { task, ended: settled.then(ignore, ignore) };
+  // Knex's result has methods of its own. A new promise still rejects unhandled if the caller has no `catch`.
+  return result instanceof Promise ? settled.then() : result;
+}
+
+/** Notes for how long a callback runs. One of Knex may return nothing, and end its transaction later by hand. */
+function inCallback(task: Task, callback: () => unknown): unknown {
+  const returned = callback();
+  // A subclass may be a lazy query, which `then` would send.
+  const isPending = returned instanceof Promise && returned.constructor === Promise;
+  const leave = (): void => void (task.isInCallback = false);
+  task.isInCallback = isPending || returned === undefined;
+  if (isPending) returned.then(leave, leave);
+  return returned;
 }
 
 const followed = Symbol("gives nested transactions their tasks");
 
-/** Makes the nesting methods of an object use `callNesting`. Returns that object. */
-export function followNesting(db: object): object {
+/** Makes the nesting methods of an object use `callNesting`, and those of the objects that its callbacks get. Returns that object. */
+export function followNesting(db: object, nesting: Nesting = {}): object {
   if (followed in db) return db;
   Object.defineProperty(db, followed, { value: true });
+  const inner = (given: object): object => followNesting(given, nesting);
   for (const name of nestingMethods)
-    replaceMethod(db, name, (call, args) => callNesting(call, args, followNesting));
+    replaceMethod(db, name, (call, args) => callNesting(call, args, { inner, ...nesting }));
   return db;
-}
-
-/** Awaits lazy queries one after another, as Prisma's `$transaction([…])` does. */
-export async function runInOrder(queries: readonly unknown[]): Promise<unknown[]> {
-  if (queries.some((query) => Reflect.get(Object(query), Symbol.toStringTag) !== "PrismaPromise"))
-    throw new TypeError("$transaction([…]) takes only queries of Prisma that have not been awaited.");
-  const results: unknown[] = [];
-  for (const query of queries) results.push(await query);
-  return results;
 }

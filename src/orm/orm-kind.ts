@@ -139,6 +139,10 @@ export interface OrmKind<Orm = object, Db = object> {
   isNested?(db: Db): boolean;
   /** Returns a warning if its settings let its schema tool drop the tables of this schema. */
   schemaWarning?(orm: Orm, schema: string): string | undefined;
+  /** Returns a warning if it is only partly joined. */
+  joinWarning?(orm: Orm): string | undefined;
+  /** Returns the members that the inbox relies on, and that the installed version lacks. */
+  lacks?(orm: Orm): readonly string[];
   /** Sends what the ORM has kept back. */
   flush?(db: Db, ofTransaction: Db): Promise<void>;
 }
@@ -171,6 +175,13 @@ export function hasMethods(given: object, ...names: readonly string[]): boolean 
     return false;
   }
 }
+
+/** Returns those paths, such as `engine.request`, that lead to nothing in an object. */
+export const missingIn = (owner: object, ...paths: readonly string[]): string[] =>
+  paths.filter(
+    (path) =>
+      path.split(".").reduce<unknown>((at, name) => Reflect.get(Object(at), name), owner) === undefined,
+  );
 
 /** Calls `before` ahead of a method, with its arguments. Does nothing if the installed version has no such method. */
 export function callBefore(

@@ -5,11 +5,10 @@ import { callingTurn, inHandler, inTurn, type HandlerWatch } from "./handler-sco
 import { knex } from "./knex.ts";
 import { kysely } from "./kysely.ts";
 import { mikroOrm } from "./mikro-orm.ts";
-import { followNesting } from "./nesting.ts";
 import type { Connecting, DbWork, OrmKind, PoolUse, Queries } from "./orm-kind.ts";
 import { pgPool } from "./pg-pool.ts";
 import { postgresJs } from "./postgres-js-on.ts";
-import { prisma } from "./prisma.ts";
+import { prisma } from "./prisma/prisma.ts";
 import { prisma8 } from "./prisma-8.ts";
 import { sequelize } from "./sequelize.ts";
 import { typeorm } from "./typeorm.ts";
@@ -39,8 +38,8 @@ export interface Orm extends Pick<
   readonly source: object | undefined;
   /** See `OrmKind.configured`. */
   configured(): object | undefined;
-  /** See `OrmKind.schemaWarning`. */
-  schemaWarning(schema: string): string | undefined;
+  /** What the user must know about the ORM's version and settings. `schema` has the inbox's tables. */
+  warnings(schema: string): readonly string[];
   /** Runs the ORM's transaction function, which begins and commits. */
   transaction(work: WatchedWork, connecting: Connecting): PromiseLike<unknown>;
   /** The same object for all users of its pool. */
@@ -71,6 +70,7 @@ export function ormFrom(given: unknown, driver: string): Orm {
       `${kind.name} uses the driver "${wanted}" here, and the inbox's store "${driver}". Give postgres(…) a pool of "${wanted}".`,
     );
   }
+  const missing = kind.lacks?.(orm) ?? [];
   watchOrm(orm, kind);
   const on = async (tx: Queries, afterCommit: (callback: () => void) => void): Promise<object> => {
     const db = await firstDb((work) => kind.on!(orm, tx, work));
@@ -83,7 +83,10 @@ export function ormFrom(given: unknown, driver: string): Orm {
     ...kind,
     source: kind.sourceOf?.(orm),
     configured: () => kind.configured?.(orm),
-    schemaWarning: (schema) => kind.schemaWarning?.(orm, schema),
+    warnings: (schema) =>
+      [versionWarning(kind.name, missing), kind.joinWarning?.(orm), kind.schemaWarning?.(orm, schema)].filter(
+        (text) => text !== undefined,
+      ),
     on: kind.on && ((tx, afterCommit) => kind.onAtOnce?.(orm, tx) ?? on(tx, afterCommit)),
     transaction(work, connecting) {
       const noted: WatchedWork = (db, client) => {
@@ -104,13 +107,18 @@ export function ormFrom(given: unknown, driver: string): Orm {
     forHandler(db, tx) {
       const transaction = opened.get(db)!;
       const own = kind.forHandler?.(db, tx, transaction.shared) ?? db;
-      if (kind.lazy !== true) followNesting(own);
       opened.set(own, transaction);
       return own;
     },
     flush: kind.flush && ((db) => kind.flush!(db, opened.get(db)!.db)),
   };
 }
+
+const versionWarning = (name: string, missing: readonly string[]): string | undefined =>
+  missing.length === 0
+    ? undefined
+    : `This version of ${name} lacks ${missing.join(", ")}, which the inbox needs to keep a handler's writes in its transaction. ` +
+      "Writes may be lost or doubled. Use a version that docs/reference/tested.md lists.";
 
 interface Opened {
   readonly db: object;

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { ignore, InboxError } from "../errors.ts";
 import { unwatched } from "../util/unwatched.ts";
 import { plainOf } from "./joined-mark.ts";
-import { hasMethods, NativeQuery, type OrmKind, type Queries } from "./orm-kind.ts";
+import { hasMethods, missingIn, NativeQuery, type OrmKind, type Queries } from "./orm-kind.ts";
 
 /** A query of postgres.js. It calls its `handler` when someone waits for it, and never if it is a fragment of another. */
 export interface Query extends PromiseLike<unknown> {
@@ -54,19 +54,25 @@ export function postgresJsOn(client: PostgresJs, tx: Queries): PostgresJs {
   const unsafe = (text: string, ...rest: readonly unknown[]): Query =>
     redirected(build.call(client, text, ...rest));
   let savepoints = 0;
+  const open = new Set<number>();
 
   async function savepoint(...args: readonly unknown[]): Promise<unknown> {
     const work = args.at(-1) as (sql: object) => unknown;
-    const name = `inbox_${++savepoints}`;
+    const number = ++savepoints;
+    const name = `inbox_${number}`;
+    open.add(number);
     await unsafe(`savepoint ${name}`);
     try {
       const returned = work(sql);
       const result: unknown = await (Array.isArray(returned) ? Promise.all(returned) : returned);
-      await unsafe(`release savepoint ${name}`);
+      // A release would also end a later savepoint that is still in use. postgres.js itself releases none.
+      if (Math.max(...open) === number) await unsafe(`release savepoint ${name}`);
       return result;
     } catch (error) {
       await unsafe(`rollback to savepoint ${name}`);
       throw error;
+    } finally {
+      open.delete(number);
     }
   }
 
@@ -159,6 +165,7 @@ export const postgresJs: OrmKind<PostgresJs, PostgresJs> = {
   connectionOf: (sql) => sql,
   driverOf: () => "postgres",
   sourceOf: plainOf,
+  lacks: (client) => missingIn(client(Object.assign([""], { raw: [""] })), "handler", "strings", "args"),
   on: (client, tx, work) => work(postgresJsOn(plainOf(client), tx)),
   onAtOnce: (client, tx) => postgresJsOn(plainOf(client), tx),
   // The client is a function, so its calls cannot be watched.

@@ -1,6 +1,6 @@
-import type { HandlerWatch } from "./handler-scope.ts";
-import { followNesting } from "./nesting.ts";
-import { callBefore, endingThrough, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { callingHandler, type HandlerWatch } from "./handler-scope.ts";
+import { callBefore, endingThrough, hasMethods, missingIn, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { followSequelize, keepContext } from "./sequelize-nesting.ts";
 
 const handler: unique symbol = Symbol("the handler of a transaction");
 
@@ -37,12 +37,12 @@ export const sequelize: OrmKind<Sequelize, Transaction> = {
     hasMethods(given, "commit", "rollback", "prepareEnvironment") && "sequelize" in given,
   connectionOf: ({ finished, connection }) => (finished === undefined ? connection : undefined),
   watch(db, { borrows, strays }) {
-    followNesting(db);
+    followSequelize(db);
     callBefore(db.connectionManager, "getConnection", borrows);
     db.addHook("beforeQuery", ({ transaction }, query) =>
       callBefore(query, "run", ([text]) => {
         // A nested transaction keeps the connection after the outer one has given it back. `sends` refuses the statement.
-        const tx = handlerOf(transaction);
+        const tx = handlerOf(transaction, callingHandler(db));
         if (tx?.ended === true) tx.sends(String(text));
         strays(String(text), query.connection);
       }),
@@ -54,11 +54,20 @@ export const sequelize: OrmKind<Sequelize, Transaction> = {
   },
   usesContext: true,
   senderOf: ({ connection }) => [connection!, "query"],
-  transaction: (db, work) => db.transaction(work),
+  lacks: (db) =>
+    missingIn(db, "connectionManager.getConnection", "dialect.Query.prototype.run", "constructor._clsRun"),
+  transaction: (db, work) => (keepContext(db), db.transaction(work)),
   forHandler: (transaction, tx) =>
     Object.assign(Object.create(transaction) as Transaction, endingThrough(tx), { [handler]: tx }),
 };
 
-function handlerOf(transaction: Transaction | null | undefined): HandlerWatch | undefined {
-  return transaction ? (transaction[handler] ?? handlerOf(transaction.parent)) : undefined;
+/** The context of `useCLS` has the handler's transaction itself, and not its `db`. */
+function handlerOf(
+  transaction: Transaction | null | undefined,
+  caller?: HandlerWatch,
+): HandlerWatch | undefined {
+  if (!transaction) return undefined;
+  return transaction === caller?.db
+    ? caller
+    : (transaction[handler] ?? handlerOf(transaction.parent, caller));
 }

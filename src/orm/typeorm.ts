@@ -1,4 +1,13 @@
-import { callBefore, demandOf, hasMethods, type DbWork, type OrmKind, type PgCounts } from "./orm-kind.ts";
+import { followNesting, type Nesting } from "./nesting.ts";
+import {
+  callBefore,
+  demandOf,
+  hasMethods,
+  missingIn,
+  type DbWork,
+  type OrmKind,
+  type PgCounts,
+} from "./orm-kind.ts";
 import { classOf, families } from "./watch-family.ts";
 
 interface QueryRunner {
@@ -22,9 +31,13 @@ interface Pool extends PgCounts {
 }
 
 interface DataSource {
+  readonly manager: EntityManager;
   readonly driver: { readonly master?: Pool; createQueryRunner(mode: "master"): QueryRunner };
   transaction(work: DbWork<EntityManager>): Promise<void>;
 }
+
+/** TypeORM names a savepoint by a depth that it counts only after the answer. */
+const nesting: Nesting = { collidesWith: (sibling) => sibling.isInCallback !== true };
 
 /** TypeORM: `dataSource.transaction((manager) => …)`. */
 export const typeorm: OrmKind<DataSource, EntityManager> = {
@@ -39,6 +52,7 @@ export const typeorm: OrmKind<DataSource, EntityManager> = {
     };
   },
   watch(source, calls) {
+    followNesting(source.manager, nesting);
     callBefore(source, "createQueryRunner", calls.borrows);
     families.add(source, calls);
     // For runners that were made earlier. This one takes no connection.
@@ -49,6 +63,8 @@ export const typeorm: OrmKind<DataSource, EntityManager> = {
         families.strays(own.dataSource ?? own.connection, String(text), own.databaseConnection),
     );
   },
+  lacks: ({ driver }) => missingIn(driver.createQueryRunner("master"), "query", "transactionDepth"),
+  forHandler: (manager) => followNesting(manager, nesting),
   poolOf: ({ driver }) => driver.master,
   poolUse: ({ driver: { master: pool } }) => pool && { max: pool.options.max, demand: demandOf(pool) },
   senderOf: async ({ queryRunner }) => [await queryRunner!.connect(), "query"],

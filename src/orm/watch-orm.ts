@@ -1,9 +1,9 @@
 import { followCalls } from "./follow-calls.ts";
 import { callingHandler, outsideHandlers, type HandlerWatch } from "./handler-scope.ts";
-import { currentTask } from "./handler-task.ts";
-import { callNesting, nestingMethods, runInOrder } from "./nesting.ts";
+import { callNesting, nestingMethods } from "./nesting.ts";
 import { textOf, type Connecting, type OrmKind, type Sender } from "./orm-kind.ts";
 import { onlyReads } from "./only-reads.ts";
+import { nestPrisma } from "./prisma/prisma-nesting.ts";
 
 /** The ORMs and connections whose methods already tell what they do. */
 const watched = new WeakSet<object>();
@@ -52,8 +52,8 @@ export const noticing = (db: object, tx: HandlerWatch): object =>
         apply(method, _this, args): unknown {
           const call = (given: unknown[]): unknown => Reflect.apply(method, target, given);
           if (!nestingMethods.has(name)) return call(args);
-          const prepared = name === "$transaction" ? withCallback(args) : args;
-          return callNesting(call, prepared, (inner) => noticing(inner, tx));
+          const inner = (given: object): object => noticing(given, tx);
+          return name === "$transaction" ? nestPrisma(call, args, inner) : callNesting(call, args, { inner });
         },
       });
     },
@@ -62,23 +62,6 @@ export const noticing = (db: object, tx: HandlerWatch): object =>
       return Reflect.apply<unknown, unknown[], unknown>(target as () => unknown, undefined, args);
     },
   });
-
-/** Prepares the arguments of Prisma's `$transaction`. Prisma would run the array form outside the handler's transaction. */
-function withCallback(args: unknown[]): unknown[] {
-  const [work] = args;
-  if (Array.isArray(work)) return args.with(0, () => runInOrder(work));
-  if (typeof work !== "function") return args;
-  return args.with(0, async (db: object) => {
-    try {
-      return await (work as (db: object) => unknown)(db);
-    } catch (error) {
-      // Other branches of the callback must stop writing before the rollback, not after it.
-      const task = currentTask();
-      if (task?.parent !== undefined) task.isRolledBack = true;
-      throw error;
-    }
-  });
-}
 
 /** The connections that an ORM uses for a transaction of the inbox, each with that ORM. Several ORMs may share a pool. */
 const inTransaction = new WeakMap<object, { readonly orm: object }>();

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { codeOf, ignore } from "../../src/errors.ts";
 import { withoutOrmValues } from "../../src/message/orm-text.ts";
-import { poolUseOf } from "../../src/orm/prisma-pool.ts";
-import { prisma } from "../../src/orm/prisma.ts";
+import { poolUseOf } from "../../src/orm/prisma/prisma-pool.ts";
+import { prisma } from "../../src/orm/prisma/prisma.ts";
 import type { Prisma } from "./joined/clients.ts";
 import { fail, messageOf, openScene } from "./joined/scene.ts";
 

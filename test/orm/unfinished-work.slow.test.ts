@@ -132,16 +132,14 @@ for (const name of subjectNames) {
         send("after");
       });
       assert.ifError(error);
-      // Sequelize gives both savepoints the same name, so the server undoes only the inner one.
-      const outer = name === "Sequelize" ? ["outer"] : [];
       const { rows } = await pool.query<{ payload: Buffer }>(
         "select payload from waiting where queue like '%pay' order by position",
       );
       assert.deepEqual(
         rows.map(({ payload }) => String(payload)),
-        ["before", ...outer, "kept", "after"],
+        ["before", "kept", "after"],
       );
-      assert.equal(await balance(), 1 + outer.length);
+      assert.equal(await balance(), 1);
     });
 
     await check("a call that is not awaited fails the message", async () => {

@@ -17,6 +17,7 @@ import { controlIn, endsTransaction } from "../../util/sql-text/transaction-cont
 import { commitCallback } from "./after-commit.ts";
 import { Blame } from "../failure/blame.ts";
 import type { Stage } from "./run-handlers.ts";
+import { leftNested } from "./nesting-errors.ts";
 import { callAsTask, RunningHandler } from "./running-handler.ts";
 import { SealedTx } from "./sealed-tx.ts";
 import { OutOfTurn } from "./turns.ts";
@@ -107,6 +108,7 @@ export async function callHandler<Subject>(
     if (orm?.flush !== undefined) await interrupt.race(orm.call(sealed, db!, orm.flush) as Promise<void>);
   } catch (thrown) {
     own.finish("failed");
+    sealed.addFirstError(thrown);
     throw new Blame(thrown ?? new Error("The handler threw nothing at all."), item);
   } finally {
     watch.close();
@@ -235,12 +237,6 @@ const floatingQuery = (running: number): InboxError =>
   new InboxError(
     "floating-query",
     `The handler settled while ${running} of its statements were still running. Await every query.`,
-  );
-
-const leftNested = (): InboxError =>
-  new InboxError(
-    "invalid-handler",
-    "The handler ended inside a nested transaction. Await each nested transaction, and commit or roll back one that you start by hand.",
   );
 
 const swallowedError = (cause: unknown): InboxError =>

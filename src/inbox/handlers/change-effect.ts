@@ -21,7 +21,7 @@ import { requestedOf } from "../../store/effects/relatives.ts";
 export interface OutboxCall extends TenantSource {
   readonly context: LaneContext;
   /** The handler's own `tx`, so that its savepoints and its turn hold for these statements. */
-  readonly tx: HandlerTx & { askedForEffect(): void };
+  readonly tx: HandlerTx & { asksFor(kind: "effect"): unknown };
   readonly item: Item | undefined;
 }
 

@@ -229,9 +229,9 @@ export function collectEffects({ producer, headers, gate, check }: GatedSettings
           const checked = check?.body(read, given.json) ?? read;
           const effect = inCall(own.call, checked, { named: given.tenant, called: own.send });
           const derived = givenId === undefined || givenId === null;
+          own.call?.tx.asksFor("effect");
           add({ index, position: own.asked, effect, derived, call: own.call });
           own.asked++;
-          own.call?.tx.askedForEffect();
           return id;
         },
       };

@@ -1,73 +1,138 @@
 import { currentTask, isUndone, isWithin, type Task } from "../../orm/handler-task.ts";
 import { leavesNoTrace } from "./ignoring.ts";
 
-/** A statement or an effect of a handler. */
+/** Something that a handler has done, and that a rollback can undo. Ticks give the order of events. */
 export interface Write {
-  /** `undefined` for an effect. */
-  readonly text: string | undefined;
+  /** An ORM sends a statement at once. The handler's `tx` may let it wait, so only its answer tells its place. */
+  readonly kind: "orm" | "tx" | "effect" | "callback";
+  readonly text: string;
   readonly task: Task | undefined;
-  /** The tick at which it was sent. */
   readonly sentAt: number;
-}
-
-/** When a statement was sent and answered. */
-export interface Ticks {
-  readonly sentAt: number;
-  readonly answeredAt: number;
+  answeredAt: number;
+  undoneBy?: Rollback;
 }
 
 interface Rollback {
-  readonly task: Task;
-  readonly savepoint: Ticks;
-  readonly sentAt: number;
+  /** The nested transaction in which it was sent. Missing for a savepoint that the handler's own code has written in SQL. */
+  readonly owner: Task | undefined;
+  readonly savepoint: Write;
+  readonly statement: Write;
 }
 
+/** How the database differs from what a handler's calls have reported. */
+export type Mismatch = "lost" | "not-undone" | "unfinished";
+
 /**
- * Finds writes that the nested transaction of another task has undone. Task A makes a savepoint, task B writes and is told of its success,
- * and A rolls back: both use one connection, so B's write is gone. Ticks give the order of these events.
+ * Compares what rollbacks have undone with what they should have undone. All tasks of a handler use one connection. So if task A makes a
+ * savepoint, task B writes, and A rolls back, B's write is gone. And if A rolls back to B's savepoint, A's write stays.
  */
 export class HandlerWrites {
   #tick = 0;
   #hasSavepoints = false;
-  readonly #succeeded: (Write & Ticks)[] = [];
+  /** The writes that have succeeded, in the order of their answers. */
+  readonly #kept: Write[] = [];
+  readonly #undone: Write[] = [];
   readonly #rollbacks: Rollback[] = [];
 
-  /** Call it in the task that sends a statement, or asks for an effect. */
-  sent(text: string | undefined): Write {
-    return { text, task: currentTask(), sentAt: ++this.#tick };
+  /** Call it in the task that sends a statement, or asks for an effect or a callback. */
+  sent(kind: Write["kind"], text = ""): Write {
+    return { kind, text, task: currentTask(), sentAt: ++this.#tick, answeredAt: Infinity };
   }
 
   succeeded(write: Write): void {
-    if (this.#hasSavepoints) this.#succeeded.push({ ...write, answeredAt: ++this.#tick });
+    // Writes before the first savepoint cannot be undone.
+    if (!this.#hasSavepoints) return;
+    write.answeredAt = ++this.#tick;
+    // An extension of Prisma may hold an answer back until after a later rollback.
+    for (
+      let at = this.#rollbacks.length - 1;
+      at >= 0 && this.#rollbacks[at]!.statement.sentAt > write.sentAt;
+      at--
+    )
+      if (undoes(this.#rollbacks[at]!, write)) write.undoneBy = this.#rollbacks[at]!;
+    (write.undoneBy === undefined ? this.#kept : this.#undone).push(write);
   }
 
-  /** Call it when a savepoint is sent. Earlier writes need not be remembered. */
-  expectRollbacks(): void {
+  /** Call it in the task that sends a text with commands for savepoints. */
+  controls(): Write {
     this.#hasSavepoints = true;
+    return this.sent("tx");
   }
 
-  /** A statement has made a savepoint. */
-  savepoint({ sentAt }: Write): Ticks {
-    return { sentAt, answeredAt: ++this.#tick };
+  answered(statement: Write): void {
+    statement.answeredAt = ++this.#tick;
   }
 
   /** A statement has rolled back to a savepoint. */
-  rolledBack({ task, sentAt }: Write, savepoint: Ticks): void {
-    if (task?.parent !== undefined) this.#rollbacks.push({ task, savepoint, sentAt });
+  rolledBack(statement: Write, savepoint: Write): void {
+    const rollback = { owner: transactionOf(statement.task), savepoint, statement };
+    this.#rollbacks.push(rollback);
+    const from = this.#kept.findLastIndex(({ answeredAt }) => answeredAt < savepoint.sentAt) + 1;
+    for (const write of this.#kept.splice(from)) {
+      if (undoes(rollback, write)) write.undoneBy = rollback;
+      (write.undoneBy === undefined ? this.#kept : this.#undone).push(write);
+    }
   }
 
-  get hasLostOne(): boolean {
-    return this.#rollbacks.some((rollback) =>
-      this.#succeeded.some(
-        ({ text, task, sentAt, answeredAt }) =>
-          // An effect is dropped from the moment at which the savepoint is sent.
-          answeredAt > rollback.savepoint[text === undefined ? "sentAt" : "answeredAt"] &&
-          sentAt < rollback.sentAt &&
-          task?.run === rollback.task.run &&
-          !isWithin(task, rollback.task) &&
-          !isUndone(task) &&
-          (text === undefined || !leavesNoTrace(text)),
-      ),
-    );
+  /** Call it when the handler has ended. */
+  get mismatch(): Mismatch | undefined {
+    if (this.#undone.some((write) => isLost(write) && changes(write))) return "lost";
+    if (this.#kept.some((write) => mustBeGone(write) && changes(write))) return "not-undone";
+    const isUnfinished = (write: Write): boolean =>
+      anyAround(write.task, ({ isOpen }) => isOpen === true) && !mustBeGone(write);
+    return this.#kept.some((write) => isUnfinished(write) && (write.kind === "callback" || changes(write)))
+      ? "unfinished"
+      : undefined;
   }
+
+  /** Whether an effect or a callback was dropped that may have come from another branch. See `isBeside`. */
+  get hasGuessed(): boolean {
+    return this.#undone.some((write) => isBeside(write) && !mustBeGone(write));
+  }
+}
+
+/** Whether a function that was given to `afterCommit` must be skipped. */
+export const isSkipped = (callback: Write): boolean => mustBeGone(callback) || isBeside(callback);
+
+/** Returns the innermost nested transaction of a task. */
+const transactionOf = (task: Task | undefined): Task | undefined =>
+  task === undefined || task.savepoint !== undefined ? task : transactionOf(task.parent);
+
+const anyAround = (task: Task | undefined, holds: (transaction: Task) => boolean): boolean =>
+  task !== undefined && ((task.savepoint !== undefined && holds(task)) || anyAround(task.parent, holds));
+
+const mustBeGone = ({ task, sentAt }: Write): boolean =>
+  isUndone(task) || anyAround(task, ({ rolledBackAt = 0 }) => sentAt < rolledBackAt);
+
+const changes = ({ kind, text }: Write): boolean =>
+  kind === "effect" || (kind !== "callback" && !leavesNoTrace(text));
+
+function undoes(
+  { owner, savepoint, statement }: Rollback,
+  { kind, task, sentAt, answeredAt }: Write,
+): boolean {
+  // An effect is dropped from the moment at which the savepoint is sent.
+  if (kind === "effect") return savepoint.sentAt < sentAt && sentAt < statement.sentAt;
+  if (kind === "callback")
+    return task === owner?.usedFrom && savepoint.answeredAt < sentAt && sentAt < statement.sentAt;
+  const isBefore = answeredAt < statement.answeredAt || (kind === "orm" && sentAt < statement.sentAt);
+  return isBefore && savepoint.answeredAt < answeredAt;
+}
+
+/**
+ * Whether an effect or a callback was requested while a transaction without a callback was open, by the code that uses that transaction.
+ * It then counts as a part of it, because nothing tells that code from a branch beside it. For an effect, a joined client refuses to guess.
+ */
+function isBeside({ kind, task, sentAt, undoneBy }: Write): boolean {
+  if (undoneBy?.owner?.usedFrom === undefined || task !== undoneBy.owner.usedFrom) return false;
+  return (
+    (kind === "callback" || (kind === "effect" && !undoneBy.owner.transaction)) &&
+    undoneBy.savepoint.answeredAt < sentAt
+  );
+}
+
+function isLost(write: Write): boolean {
+  const { owner } = write.undoneBy!;
+  if (owner === undefined || write.task?.run !== owner.run) return false;
+  return !isWithin(write.task, owner) && !mustBeGone(write) && !isBeside(write);
 }

@@ -3,6 +3,7 @@ import { outsideScope, tasks } from "../../orm/handler-scope.ts";
 import { currentTask, inTask, type HandlerRun, type Task } from "../../orm/handler-task.ts";
 import { withoutWatch } from "../../store/built-work.ts";
 import { isThenable } from "../../util/is-thenable.ts";
+import { isSkipped } from "./handler-writes.ts";
 import type { SealedTx } from "./sealed-tx.ts";
 import type { Surroundings } from "./surroundings.ts";
 
@@ -61,7 +62,10 @@ export class RunningHandler implements HandlerRun, Task {
 
   afterCommit(callback: () => unknown): void {
     const { log } = this.#surroundings;
-    if (!this.tx.ended) return this.#afterCommit(callback);
+    if (!this.tx.ended) {
+      const asked = this.tx.asksFor("callback");
+      return this.#afterCommit(() => (isSkipped(asked) ? undefined : callback()));
+    }
     // Most callers do not await `afterCommit`, so an error would end their process.
     this.untilCommitted()
       .then(callback, ignore)

@@ -1,6 +1,6 @@
 import { hasCode } from "../../errors.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
-import type { HandlerWrites, Ticks, Write } from "./handler-writes.ts";
+import type { HandlerWrites, Write } from "./handler-writes.ts";
 import type { SavepointCommand, SavepointUse } from "../../util/sql-text/transaction-control.ts";
 
 /**
@@ -11,7 +11,7 @@ export class Savepoints {
   readonly #outbox: SealedOutbox;
   readonly #writes: HandlerWrites;
   /** Innermost last. `asked`: how many effects the handler had asked for before it. */
-  readonly #open: { readonly name: string; readonly asked: number; readonly ticks: Ticks }[] = [];
+  readonly #open: { readonly name: string; readonly asked: number; readonly made: Write }[] = [];
   /** How many texts that make a savepoint have no answer yet. */
   #coming = 0;
   /** How many effects the handler had asked for when a statement aborted the transaction. Later ones report that failure, and stay. */
@@ -45,15 +45,16 @@ export class Savepoints {
     const { asked } = this.#outbox;
     const makes = has(use, "savepoint") ? 1 : 0;
     this.#coming += makes;
-    const sent = this.#writes.sent("");
-    this.#writes.expectRollbacks();
+    const sent = this.#writes.controls();
+    noteInTask(use[0]!, sent);
     return (error) => {
       this.#coming -= makes;
+      this.#writes.answered(sent);
       // In an aborted transaction, no statement ran.
       if (hasCode(error, "25P02")) return;
       for (const { command, name } of use) {
         // Of several statements in a text, a later one may have failed.
-        if (command === "savepoint") this.#open.push({ name, asked, ticks: this.#writes.savepoint(sent) });
+        if (command === "savepoint") this.#open.push({ name, asked, made: sent });
         else if (error === undefined) this.#leave(name, command === "rollback" ? sent : undefined, asked);
       }
     };
@@ -64,10 +65,19 @@ export class Savepoints {
     const at = this.#open.findLastIndex((savepoint) => savepoint.name === name);
     // A savepoint that the handler has not made is older than all of its own, and than all of its effects.
     if (undone) this.#outbox.drop(this.#open[at]?.asked ?? 0, Math.min(asked, this.#abortedAt ?? asked));
-    if (undone && at >= 0) this.#writes.rolledBack(rollback, this.#open[at]!.ticks);
+    if (undone && at >= 0) this.#writes.rolledBack(rollback, this.#open[at]!.made);
     this.#abortedAt = undefined;
     this.#open.length = undone ? at + 1 : Math.max(at, 0);
   }
+}
+
+/** The first savepoint of a nested transaction is its own, and a rollback to it undoes that transaction. */
+function noteInTask({ command, name }: SavepointCommand, { task, sentAt }: Write): void {
+  if (task?.isOpen !== true) return;
+  if (command === "savepoint") task.savepoint ??= name;
+  if (command !== "rollback" || name !== task.savepoint) return;
+  if (task.isInCallback === true) task.rolledBackAt = sentAt;
+  else task.isRolledBack = true;
 }
 
 const has = (use: SavepointUse, wanted: SavepointCommand["command"]): boolean =>

@@ -1,5 +1,7 @@
-import { hasCode, ignore, InboxError } from "../../errors.ts";
+import { causes, codeOf, hasCode, ignore, InboxError } from "../../errors.ts";
 import type { Answered, HandlerWatch } from "../../orm/handler-scope.ts";
+import { currentTask, isUndone, undoneError } from "../../orm/handler-task.ts";
+import { onlyReads } from "../../orm/only-reads.ts";
 import { changesData } from "../../util/sql-text/statement-kind.ts";
 import type { Log } from "../../observe/log.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
@@ -8,7 +10,8 @@ import { refuseStatementsIn } from "../../store/fragments.ts";
 import { unexpectedRows, type QueryResult, type Statement } from "../../store/statement.ts";
 import type { HandlerTx } from "../handler.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
-import { HandlerWrites } from "./handler-writes.ts";
+import { HandlerWrites, type Write } from "./handler-writes.ts";
+import { crossedError, droppedByHand, leftNested, lostError } from "./nesting-errors.ts";
 import { Savepoints } from "./savepoints.ts";
 import { controlIn, endsTransaction, type SavepointUse } from "../../util/sql-text/transaction-control.ts";
 import { OutOfTurn, type Turns } from "./turns.ts";
@@ -36,6 +39,8 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   #sealed = false;
   #running = 0;
   #failed: unknown;
+  /** The error that has aborted the transaction, until a rollback to a savepoint. */
+  #abortedBy: unknown;
   #fault: InboxError | undefined;
   /** Statements that failed, and that the server may never have seen. */
   #unsent: { readonly answer: WatchedAnswer<unknown>; readonly error: unknown }[] | undefined;
@@ -75,9 +80,9 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     this.#used = true;
     this.#running++;
     const answer = transaction.query<Row>(statement);
-    const write = use === undefined ? this.#writes.sent(String(statement.text)) : undefined;
+    const write = use === undefined ? this.#writes.sent("tx", String(statement.text)) : undefined;
     if (use !== undefined) {
-      const answered = this.#ownSavepoints.sent(use);
+      const answered = this.#controls(use);
       answer.then(() => answered(), answered);
     }
     // This comes first, so that a handler cannot settle between the answer and the count.
@@ -93,7 +98,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       (error: unknown) => {
         this.#running--;
         this.#failed ??= error;
-        if (isFromServer(error)) this.#savepoints?.aborted();
+        if (isFromServer(error)) this.#aborted(error);
         else if (watched !== undefined) (this.#unsent ??= []).push({ answer: watched, error });
         turns.failed(turn);
       },
@@ -120,12 +125,41 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     // The driver refuses a text that is not a string.
     const { ends, savepoints: use } = controlIn(String(text));
     if (ends) throw this.refuse(endsTransaction);
+    if (use === undefined && this.#isUndone() && !onlyReads(String(text))) throw undoneError();
     // Handlers often give their savepoints the same name. A transaction that an earlier message has aborted would
     // work again from that message's savepoint, and everything since then would be lost.
-    if (use !== undefined && this.#ownSavepoints.lacksOneFor(use, this.#parts.turn === 0))
-      throw new InboxError("swallowed-error", noSavepoint);
+    if (use !== undefined && this.#ownSavepoints.lacksOneFor(use, this.#parts.turn === 0)) {
+      if (this.#abortedBy !== undefined)
+        throw new InboxError("swallowed-error", noSavepoint, { cause: this.#abortedBy });
+      // For a nested transaction, `fault` finds out whether it has left anything.
+      if (currentTask()?.isOpen === true) throw crossedError();
+      throw (this.#fault ??= new InboxError("swallowed-error", noSavepoint));
+    }
     this.texts.push(String(text));
     return use;
+  }
+
+  /** One branch of a `Promise.all` may go on after another has failed their nested transaction. */
+  #isUndone(): boolean {
+    const task = currentTask();
+    return isUndone(task) && task!.run.tx === this;
+  }
+
+  /** Call it when a text with commands for savepoints is sent, and call the result with the answer. */
+  #controls(use: SavepointUse): Answered {
+    const answered = this.#ownSavepoints.sent(use);
+    const isOfNested = currentTask()?.isOpen === true;
+    return (error) => {
+      answered(error);
+      // Only a rollback succeeds in an aborted transaction.
+      if (error === undefined) this.#abortedBy = undefined;
+      else if (isOfNested && hasCode(error, "3B001")) this.#abortedBy ??= crossedError();
+    };
+  }
+
+  #aborted(error: unknown): void {
+    this.#savepoints?.aborted();
+    if (!hasCode(error, "25P02")) this.#abortedBy ??= error;
   }
 
   /** Also fails the message if the handler never sees this error: Knex's `rollback()` resolves. */
@@ -141,8 +175,8 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     const use = this.#allow(text);
     this.#used = true;
     this.#ofOrm++;
-    const answered = use && this.#ownSavepoints.sent(use);
-    const write = this.#writes.sent(String(text));
+    const answered = use && this.#controls(use);
+    const write = this.#writes.sent("orm", String(text));
     return (error) => {
       if (answered !== undefined) answered(error);
       else if (error === undefined) this.#writes.succeeded(write);
@@ -151,7 +185,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   }
 
   #ormAnswered(error: unknown): void {
-    if (error !== undefined && isFromServer(error)) this.#savepoints?.aborted();
+    if (error !== undefined && isFromServer(error)) this.#aborted(error);
     if (--this.#ofOrm === 0) this.#onOrmIdle?.();
   }
 
@@ -164,9 +198,12 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     this.#parts.onBorrow();
   }
 
-  /** Called when the handler has asked its outbox for an effect. A rollback to a savepoint drops that too. */
-  askedForEffect(): void {
-    this.#writes.succeeded(this.#writes.sent(undefined));
+  /** Called when the handler asks for an effect or a callback. A nested transaction's rollback undoes those too. */
+  asksFor(kind: "effect" | "callback"): Write {
+    if (kind === "effect" && this.#isUndone()) throw undoneError();
+    const write = this.#writes.sent(kind);
+    this.#writes.succeeded(write);
+    return write;
   }
 
   leaves(): never {
@@ -262,10 +299,22 @@ export class SealedTx implements HandlerTx, HandlerWatch {
 
   /** An error that fails the message even if the handler has caught it. */
   get fault(): InboxError | undefined {
-    return (
-      this.#fault ??
-      (this.#madeWrites?.hasLostOne === true ? new InboxError("handler-failed", undidNeighbour) : undefined)
-    );
+    if (this.#fault !== undefined || this.#savepoints === undefined) return this.#fault;
+    const { mismatch, hasGuessed } = this.#writes;
+    if (hasGuessed) this.#parts.log.repeated("warn", "rollback by hand", droppedByHand);
+    return mismatch && { lost: lostError, "not-undone": crossedError, unfinished: leftNested }[mismatch]();
+  }
+
+  /** "Current transaction is aborted" names no reason. If that has failed the handler, the first error becomes its cause. */
+  addFirstError(thrown: unknown): void {
+    const last = [...causes(thrown)].at(-1);
+    if (this.#abortedBy === undefined || last === this.#abortedBy || !/^(?:25P02|3B001)$/.test(codeOf(last)))
+      return;
+    Reflect.defineProperty(last as object, "cause", {
+      value: this.#abortedBy,
+      configurable: true,
+      writable: true,
+    });
   }
 
   /** The error of a statement that the handler has not awaited. If the driver refused it, the transaction would commit without it. */
@@ -273,9 +322,9 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return this.#unsent?.find(({ answer }) => !answer.awaited)?.error;
   }
 
-  /** The first error of a statement. The handler may have caught it. */
+  /** The error that has aborted the transaction, or else the first error of a statement. The handler may have caught it. */
   get failed(): unknown {
-    return this.#failed;
+    return this.#abortedBy ?? this.#failed;
   }
 }
 
@@ -294,10 +343,6 @@ const queryObject = (text: string | Statement, values: readonly unknown[] | unde
 
 const noSavepoint =
   "The handler rolls back to a savepoint, but it has none: the savepoint failed, was released, or belongs to another message.";
-
-const undidNeighbour =
-  "A nested transaction rolled back, and undid a write that another task of the handler had made meanwhile. So nothing is committed. " +
-  "Await the transaction before or after the other writes, and not beside them.";
 
 const usedTooLate =
   "A handler used its transaction after it had settled or was interrupted. That statement was not run.";

@@ -36,7 +36,9 @@ function joinSession(db: Database, source: object): void {
     throw invalidOption("joined takes a Drizzle database on pg, postgres.js or Neon's Pool.");
   else if (!isJoined(client)) {
     session.client = joinPool(client as Pool, source);
-    replaceMethod(session, "transaction", (call, args) => callNesting(call, args, followNesting));
+    replaceMethod(session, "transaction", (call, args) =>
+      callNesting(call, args, { inner: (tx) => followNesting(tx) }),
+    );
   }
   if (db.$client === plainOf(client)) db.$client = session.client;
 }

@@ -1,6 +1,6 @@
 import { markJoined } from "../joined-mark.ts";
 import type { Knex } from "../knex.ts";
-import { callNesting, followNesting } from "../nesting.ts";
+import { followKnexClient } from "../knex-nesting.ts";
 import { pgClientOn } from "../pg-client-on.ts";
 import { replaceMethod } from "../replace-method.ts";
 import { connectionOf } from "./nested-transaction.ts";
@@ -20,7 +20,7 @@ export function joinKnex(knex: Knex): Knex {
   replaceMethod(client, "releaseConnection", (call, args) =>
     "ofInbox" in Object(args[0]) ? Promise.resolve() : call(args),
   );
-  replaceMethod(client, "transaction", (call, args) => callNesting(call, args, followNesting));
+  followKnexClient(client);
   // `withUserParams` copies the client's enumerable members.
   for (const name of ["acquireConnection", "releaseConnection", "transaction"])
     Object.defineProperty(client, name, { enumerable: true });

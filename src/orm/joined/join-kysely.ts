@@ -1,11 +1,17 @@
 import { invalidOption } from "../../errors.ts";
-import { currentTask, inSubtask } from "../handler-task.ts";
+import { currentTask, inTask, type Task } from "../handler-task.ts";
 import { markJoined } from "../joined-mark.ts";
 import { kyselyConnectionOn } from "../kysely-connection.ts";
 import type { Executor, Kysely } from "../kysely.ts";
 import { replaceMethod } from "../replace-method.ts";
 import { connectionOf } from "./nested-transaction.ts";
 import { routeCall } from "./route-call.ts";
+
+type Use = (connection: { readonly task?: Task }) => unknown;
+
+interface Provider {
+  provideConnection(use: Use): unknown;
+}
 
 /** The methods that make another executor on the same pool, as `withSchema` does. */
 const deriving = ["withPlugin", "withPlugins", "withPluginAtFront", "withoutPlugins"];
@@ -21,13 +27,32 @@ function joinExecutor(executor: Executor): Executor {
   if (!markJoined(executor)) return executor;
   for (const name of deriving)
     replaceMethod(executor, name, (call, args) => joinExecutor(call(args) as Executor));
-  replaceMethod(executor, "provideConnection", (call, args) => {
-    const use = args[0] as (connection: object) => unknown;
-    return routeCall(
+  replaceMethod(executor, "provideConnection", (call, args) =>
+    routeCall(
       executor.adapter,
-      () => inSubtask(() => use(kyselyConnectionOn(connectionOf(currentTask()!)))),
+      (parent) => provide({ run: parent.run, parent }, args[0] as Use),
       () => call(args),
-    );
-  });
+    ),
+  );
+  replaceMethod(executor, "withConnectionProvider", (call, [provider]) =>
+    call([withSubtasks(provider as Provider)]),
+  );
   return executor;
+}
+
+const provide = (task: Task, use: Use): unknown =>
+  inTask(task, () => use(Object.assign(kyselyConnectionOn(connectionOf(task)), { task })));
+
+/** `db.connection()` goes on after a transaction on it has failed. So each call on it gets its own task, as on `db` itself. */
+function withSubtasks(provider: Provider): Provider {
+  let last: Task | undefined;
+  return {
+    provideConnection: (use) =>
+      provider.provideConnection((connection) => {
+        const { task } = connection;
+        if (task === undefined || task.transaction !== undefined) return use(connection);
+        if (last?.transaction?.isOpen !== true) last = { run: task.run, parent: currentTask() ?? task };
+        return provide(last, use);
+      }),
+  };
 }

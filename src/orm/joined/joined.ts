@@ -1,11 +1,11 @@
 import { invalidOption } from "../../errors.ts";
 import { followHandlers } from "../handler-scope.ts";
 import { hasMethods } from "../orm-kind.ts";
+import { joinPrisma } from "../prisma/join-prisma.ts";
 import { joinDrizzle } from "./join-drizzle.ts";
 import { joinKnex } from "./join-knex.ts";
 import { joinKysely } from "./join-kysely.ts";
 import { joinPostgresJs } from "./join-postgres-js.ts";
-import { joinPrisma } from "./join-prisma.ts";
 
 /** The methods by which a client is recognized, and the function that joins it or the advice for it. The first match counts. */
 const clients: readonly (readonly [

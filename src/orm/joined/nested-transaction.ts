@@ -1,6 +1,6 @@
 // A transaction that a joined client begins in a handler becomes a savepoint.
 import { ignore } from "../../errors.ts";
-import { currentTask, inTask, isWithin, type Task } from "../handler-task.ts";
+import { asPartOf, inTask, isUndone, undoneError, type Task } from "../handler-task.ts";
 import { textOf, type Answer, type Queries } from "../orm-kind.ts";
 
 const begins = /^\s*(?:begin|start transaction)\b[\w\s,]*;?\s*$/i;
@@ -21,11 +21,7 @@ export function connectionOf(task: Task): Queries {
       task.transaction = new NestedTransaction(task);
     return task.transaction?.send(text)?.then(() => noRows) ?? task.run.tx.query(query, values);
   };
-  return {
-    // A transaction without a callback is used from outside its task.
-    query: (query, values) =>
-      isWithin(currentTask(), task) ? send(query, values) : inTask(task, () => send(query, values)),
-  };
+  return { query: (query, values) => asPartOf(task, () => send(query, values)) };
 }
 
 /** Runs work in a savepoint. `mode`: what follows BEGIN, such as an isolation level. */
@@ -43,8 +39,7 @@ export function inNestedTransaction(
       await send("commit");
       return result;
     } catch (error) {
-      // A rollback that fails has aborted the handler's transaction, or has come after its end.
-      await send("rollback").catch(ignore);
+      await send("rollback");
       throw error;
     }
   });
@@ -83,6 +78,8 @@ class NestedTransaction {
     this.#task.run.openTransactions++;
     try {
       await earlier;
+      if (isUndone(this.#task)) throw undoneError();
+      this.#task.isOpen = true;
       await this.#checkIsolation(text);
       await this.#query("savepoint inbox_joined");
     } catch (error) {
@@ -108,20 +105,22 @@ class NestedTransaction {
     try {
       await this.#query("release savepoint inbox_joined");
     } catch (error) {
-      await this.#rollBack().catch(ignore);
+      await this.#rollBack();
       throw error;
     }
   }
 
+  /** Never rejects, so that the caller keeps its own error. If the work is not undone, the message fails. */
   async #rollBack(): Promise<void> {
-    this.#task.isRolledBack = true;
-    await this.#query("rollback to savepoint inbox_joined");
-    await this.#query("release savepoint inbox_joined");
+    if (this.#task.isInCallback !== true) this.#task.isRolledBack = true;
+    const release = (): Promise<unknown> => this.#query("release savepoint inbox_joined");
+    await this.#query("rollback to savepoint inbox_joined").then(release).catch(ignore);
   }
 
   #close(): void {
     if (this.#passTurnOn === undefined) return;
     this.#task.run.openTransactions--;
+    this.#task.isOpen = false;
     this.#passTurnOn();
     this.#passTurnOn = undefined;
   }

@@ -1,4 +1,4 @@
-import { currentTask, type Task } from "../handler-task.ts";
+import { currentTask, isUndone, undoneError, type Task } from "../handler-task.ts";
 
 /**
  * Decides where a call of a joined client goes, at the moment when it needs a connection. So it does not matter where its query was built.
@@ -10,7 +10,9 @@ export function routeCall(
   outside: () => unknown,
 ): unknown {
   const task = currentTask();
-  if (task === undefined || task.run.state === "committed") return outside();
+  if (task === undefined) return outside();
+  if (task.run.state !== "running" && isUndone(task)) return Promise.reject(undoneError());
+  if (task.run.state === "committed") return outside();
   if (task.run.state !== "running") return task.run.untilCommitted().then(outside);
   try {
     task.run.admit(source);

@@ -16,6 +16,8 @@ export interface Call {
   /** Ticks of the trace. */
   readonly began: number;
   ended?: number;
+  /** For a transaction: when its own steps ended. */
+  bodyEnded?: number;
   ok?: boolean;
   error?: unknown;
   /** For a read that found nothing: the write before it. */
@@ -145,7 +147,11 @@ export function interpret(program: Program, prefix: string, world: World): Trace
       case "transaction":
       case "manual":
         return traced(kind, scope, 0, (call) =>
-          client[kind]!(db, (handle) => inOrder(body, { ...scope, handle, within: [...scope.within, call] })),
+          client[kind]!(db, (handle) =>
+            inOrder(body, { ...scope, handle, within: [...scope.within, call] }).finally(
+              () => (call.bodyEnded = ++tick),
+            ),
+          ),
         );
     }
   }

@@ -20,18 +20,20 @@ export interface Stored {
 const thingOf = ({ kind }: Call): string =>
   kind === "send" ? "effect" : kind === "afterCommit" ? "callback" : "row";
 
+const besideManual = "an effect or callback beside a transaction without a callback";
+
 const overlap = (one: Call, other: Call): boolean =>
   one.began < (other.ended ?? Infinity) && other.began < (one.ended ?? Infinity);
 
 function limitOfLoss(call: Call, { calls }: Trace): string | undefined {
   const isRolledBackBeside = (other: Call): boolean =>
     other.kind === "manual" && other.ok === false && overlap(call, other);
-  return thingOf(call) !== "row" && calls.some(isRolledBackBeside)
-    ? "an effect or callback beside a transaction without a callback"
-    : undefined;
+  return thingOf(call) !== "row" && calls.some(isRolledBackBeside) ? besideManual : undefined;
 }
 
 function limitOfSurvival(call: Call, undoer: Call, { calls }: Trace): string | undefined {
+  if (undoer.kind === "manual" && thingOf(call) !== "row" && call.began > undoer.bodyEnded!)
+    return besideManual;
   const isEarlierSqlError = (other: Call): boolean =>
     other.kind === "duplicate" && other.began < call.began && other.ended! > undoer.began;
   return call.kind === "send" && calls.some(isEarlierSqlError) ? "an effect after an SQL error" : undefined;
@@ -49,7 +51,8 @@ function judgeThing(call: Call, trace: Trace, exists: boolean): Finding | undefi
   // An entity that is only persisted after the last flush was never sent.
   if (call.ok && !exists && !(call.kind === "persist" && outlives))
     return { kind: `${thing}-lost`, limit: limitOfLoss(call, trace) };
-  return call.ok === false && exists && !outlives ? { kind: `${thing}-of-failed-call` } : undefined;
+  const limit = call.kind === "halfway" ? "a nested write of Prisma that fails halfway" : undefined;
+  return call.ok === false && exists && !outlives ? { kind: `${thing}-of-failed-call`, limit } : undefined;
 }
 
 /** `traces` has one entry for each run of the handler. Only the last run of an applied message may leave anything. */

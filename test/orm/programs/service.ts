@@ -1,7 +1,7 @@
 // A service with one client. It runs programs as messages, while a page uses the same client.
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ignore } from "../../../src/errors.ts";
+import { hasCode, ignore } from "../../../src/errors.ts";
 import type { Consumer, ConsumerDefinition, MessageHandler } from "../../../src/index.ts";
 import { errorToStore } from "../../../src/message/error-text.ts";
 import { within } from "../../../src/util/within.ts";
@@ -225,7 +225,10 @@ export class Service {
         begun++;
         if (!(await comesTrue(() => begun >= wanted, patienceMs))) throw new Error("The pool is short.");
       });
-    const held = Promise.allSettled(Array.from({ length: wanted }, hold));
+    // If a connection is killed during a statement, postgres.js 3.4 gives that error to its next user too, also without the inbox.
+    const holdAnyway = () =>
+      hold().catch((error: Error) => (hasCode(error, "57P01") ? hold() : Promise.reject(error)));
+    const held = Promise.allSettled(Array.from({ length: wanted }, holdAnyway));
     return (await within(held, 2 * patienceMs)) && (await held).every(({ status }) => status === "fulfilled");
   }
 

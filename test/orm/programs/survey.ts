@@ -22,8 +22,8 @@ export interface Verdict {
   readonly shrunk?: string | undefined;
 }
 
-/** The errors that tell the user what to change. */
-const advice = /Await (?:every|each|the)|Use a savepoint/;
+/** The errors that tell the user what to change, or name an SQL error that the program has caught. */
+const advice = /Await (?:every|each|the)|Use a savepoint|\(23505\); which caused/;
 
 const shrinkMs = 5_000;
 const programsAtOnce = 3;

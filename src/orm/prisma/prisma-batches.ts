@@ -1,6 +1,6 @@
 // Prisma sends the calls of one tick in a transaction as a batch. It stops at the first call that fails, and resolves the later ones with
 // null. If a handler catches that failure, its message would commit without those writes.
-import { replaceMethod } from "./replace-method.ts";
+import { replaceMethod } from "../replace-method.ts";
 
 /** Prisma's own description of a call. */
 interface Request {

@@ -1,4 +1,4 @@
-import { demandOf, type PgCounts, type PoolUse } from "./orm-kind.ts";
+import { demandOf, type PgCounts, type PoolUse } from "../orm-kind.ts";
 
 /** What `new PrismaPg(…)` returns. */
 interface AdapterFactory {

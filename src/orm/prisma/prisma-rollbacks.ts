@@ -1,7 +1,7 @@
 // A rollback keeps its place among the calls of a transaction: it waits for earlier calls, and later calls wait for it.
 // Prisma alone sends it at once. The remaining statements of an open call would then run after it, and be committed.
-import { ignore } from "../errors.ts";
-import { within } from "../util/within.ts";
+import { ignore } from "../../errors.ts";
+import { within } from "../../util/within.ts";
 
 type Send = () => unknown;
 
@@ -12,8 +12,8 @@ const lastCallsMs = 100;
 export class RollbackOrder {
   readonly #abort: () => Promise<unknown>;
   readonly #open = new Set<Promise<unknown>>();
-  /** The last rollback, until it has ended. Never rejects. */
-  #rollback: Promise<void> | undefined;
+  /** The last savepoint or rollback, until it has ended. Never rejects. */
+  #last: Promise<void> | undefined;
 
   /** `abort` sends a statement that fails, so that PostgreSQL refuses all others until the rollback. */
   constructor(abort: () => Promise<unknown>) {
@@ -21,15 +21,24 @@ export class RollbackOrder {
   }
 
   call(send: Send): Promise<unknown> {
-    return this.#track(this.#rollback?.then(send) ?? Promise.resolve(send()));
+    return this.#track(this.#last?.then(send) ?? Promise.resolve(send()));
+  }
+
+  /** In a batch, all answers come at once. The inbox could then not tell which calls lie inside the savepoint. */
+  savepoint(send: Send): Promise<unknown> {
+    return this.#alone(Promise.allSettled(this.#open), send);
   }
 
   rollBack(send: Send): Promise<unknown> {
-    const answer = this.#track(this.#endOpenCalls().then(send));
+    return this.#alone(this.#endOpenCalls(), send);
+  }
+
+  #alone(earlier: Promise<unknown>, send: Send): Promise<unknown> {
+    const answer = this.#track(earlier.then(send));
     const ended: Promise<void> = answer.catch(ignore).then(() => {
-      if (this.#rollback === ended) this.#rollback = undefined;
+      if (this.#last === ended) this.#last = undefined;
     });
-    this.#rollback = ended;
+    this.#last = ended;
     return answer;
   }
 

@@ -1,14 +1,15 @@
-import { InboxError } from "../errors.ts";
-import { followCalls } from "./follow-calls.ts";
-import { outsideHandlers, type Answered } from "./handler-scope.ts";
-import { currentTask, isUndone } from "./handler-task.ts";
-import { isJoined } from "./joined-mark.ts";
-import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { codeOf } from "../../errors.ts";
+import { followCalls } from "../follow-calls.ts";
+import { outsideHandlers, type Answered } from "../handler-scope.ts";
+import { currentTask, isUndone, undoneError } from "../handler-task.ts";
+import { isJoined } from "../joined-mark.ts";
+import { onlyReads } from "../only-reads.ts";
+import { callBefore, hasMethods, missingIn, type DbWork, type OrmKind } from "../orm-kind.ts";
 import { finishBatches } from "./prisma-batches.ts";
 import { poolUseOf, type EngineConfig } from "./prisma-pool.ts";
 import { RollbackOrder } from "./prisma-rollbacks.ts";
-import { replaceMethod } from "./replace-method.ts";
-import { loneCall, onlyCounts } from "../util/sql-text/statement-kind.ts";
+import { replaceMethod } from "../replace-method.ts";
+import { loneCall, onlyCounts } from "../../util/sql-text/statement-kind.ts";
 
 const scope: unique symbol = Symbol.for("prisma.client.transaction.scope_context") as never;
 const formerId: unique symbol = Symbol.for("prisma.client.transaction.id") as never;
@@ -25,9 +26,10 @@ interface Transaction {
 interface Client {
   readonly _originalClient?: Client;
   readonly _engineConfig?: EngineConfig;
-  readonly _engine: object;
+  readonly _engine: { transaction(action: string, headers: object, of: { id: string }): Promise<unknown> };
   /** Gets each call after the extensions, which may hide its error. */
   readonly _requestHandler?: { readonly dataloader?: { readonly options?: object } };
+  _createItxClient?(transaction: object, scopeId: string, state: object): Transaction;
   $transaction(
     work: DbWork<Transaction>,
     options: { readonly maxWait: number; readonly timeout: number },
@@ -76,6 +78,8 @@ function wordFor(action: string): string | undefined {
 interface Calls {
   made: number;
   succeeded: number;
+  /** How many nested transactions have begun. */
+  nested: number;
   readonly order: RollbackOrder;
 }
 
@@ -95,19 +99,48 @@ const abortSql = "do $$ begin raise 'The inbox stops the open calls before a rol
 /** Keeps a write from outliving the rollback of its transaction or savepoint. Call it once for an engine, or a rollback waits for itself. */
 function orderRollbacks(client: Client, callsIn: ReadonlyMap<string | undefined, Calls>): void {
   replaceMethod(client._engine, "transaction", (call, args) => {
-    const calls = args[0] === "rollback" ? callsIn.get((args[2] as { readonly id?: string }).id) : undefined;
-    return calls === undefined ? call(args) : calls.order.rollBack(() => call(args));
+    const { id, newTxId } = args[2] as { readonly id?: string; readonly newTxId?: string };
+    const order = callsIn.get(newTxId ?? id)?.order;
+    if (order === undefined || args[0] === "commit") return call(args);
+    return order[args[0] === "rollback" ? "rollBack" : "savepoint"](() => call(args));
   });
   replaceMethod(client._requestHandler ?? {}, "request", (call, args) => {
     const request = args[0] as Request;
     const order = callsIn.get(request.transaction?.id)?.order;
     const rawSql = (request.args as { readonly query?: string } | undefined)?.query ?? "";
     if (order === undefined || rawSql === abortSql) return call(args);
-    // One branch of a `Promise.all` may go on after another has failed their nested transaction.
-    if (isUndone(currentTask()) && wordFor(request.action ?? "") !== "select")
-      return Promise.reject(new InboxError("transaction-sealed", "This $transaction has been rolled back."));
+    // An extension may have held this call back since the handler's `tx` allowed it.
+    if (isUndone(currentTask()) && !onlyReads(wordFor(request.action ?? "") ?? rawSql))
+      return Promise.reject(undoneError());
+    if (/^\s*savepoint\b/i.test(rawSql)) return order.savepoint(() => call(args));
     return /^\s*rollback\b/i.test(rawSql) ? order.rollBack(() => call(args)) : order.call(() => call(args));
   });
+}
+
+/**
+ * Each rollback of Prisma's engine ends one level. Its client miscounts the levels if a nested transaction is just beginning or
+ * ending, and would leave the transaction open.
+ */
+async function rollBackAllLevels({ _engine: engine }: Client, id: string, levels: number): Promise<void> {
+  const isKnown = (error: unknown): boolean => codeOf(error) !== "P2028";
+  for (let left = levels; left > 0; left--)
+    if (!(await engine.transaction("rollback", {}, { id }).then(() => true, isKnown))) return;
+}
+
+const isNested = (tx: Transaction): boolean => (tx[scope]?.scopeState?.stack.length ?? 1) > 1;
+
+/** Checks all private members that this folder relies on. */
+function lacks(given: Client): string[] {
+  const client = given._originalClient ?? given;
+  const missing = missingIn(
+    client,
+    ...["_request", "_createPrismaPromise", "_engine.transaction", "_requestHandler.request"],
+    "_requestHandler.dataloader.options.batchLoader",
+  );
+  // This object stands for no transaction, and sends nothing.
+  const tx = client._createItxClient?.({ kind: "itx", id: "probe" }, "b", { stack: ["a", "b"] });
+  const isKnown = tx !== undefined && idOf(tx) === "probe" && isNested(tx) === hasMethods(tx, "$transaction");
+  return isKnown ? missing : [...missing, "the id and the depth of a transaction"];
 }
 
 /** The inbox limits the time of each handler itself, so Prisma must not. */
@@ -150,9 +183,10 @@ export const prisma: OrmKind<Client, Transaction> = {
     );
     finishBatches(client._requestHandler?.dataloader?.options, (id) => callsIn.has(id));
     // A nested transaction sends statements that are not calls.
-    callBefore(client._engine, "transaction", ([, , options]) =>
-      counted(callsIn.get((options as { readonly newTxId?: string }).newTxId)),
-    );
+    callBefore(client._engine, "transaction", ([, , options]) => {
+      const calls = callsIn.get((options as { readonly newTxId?: string }).newTxId);
+      if (calls !== undefined) calls.nested++;
+    });
     followCalls(client._engine, "transaction", ([action, , options]) => {
       const { newTxId, id } = options as { readonly newTxId?: string; readonly id?: string };
       if (action === "start" && newTxId === undefined) return leaves();
@@ -167,13 +201,16 @@ export const prisma: OrmKind<Client, Transaction> = {
       const order = new RollbackOrder(() =>
         outsideHandlers(async () => await tx.$executeRawUnsafe(abortSql)),
       );
-      const calls = { made: 0, succeeded: 0, order };
+      const calls = { made: 0, succeeded: 0, nested: 0, order };
       if (id !== "") callsIn?.set(id, calls);
       callsOf.set(tx, calls);
       return work(tx);
     };
     try {
       await client.$transaction(noted, { maxWait: connectTimeoutMs, timeout: longestTimeoutMs });
+    } catch (error) {
+      await rollBackAllLevels(client, id, callsIn?.get(id)?.nested ?? 0);
+      throw error;
     } finally {
       callsIn?.delete(id);
     }
@@ -181,11 +218,12 @@ export const prisma: OrmKind<Client, Transaction> = {
   untroubled(tx) {
     const calls = callsOf.get(tx);
     // The claim is a call. If it was not counted, this version of Prisma works in another way.
-    return calls !== undefined && calls.made > 0 && calls.made === calls.succeeded;
+    return calls !== undefined && calls.made > 0 && calls.made === calls.succeeded && calls.nested === 0;
   },
   sourceOf: (client) => client._engine,
   idOf,
-  isNested: (tx) => (tx[scope]?.scopeState?.stack.length ?? 1) > 1,
+  isNested,
+  lacks,
   poolOf: (client) => client._engineConfig?.adapter?.externalPool ?? undefined,
   poolUse: (client) => client._engineConfig && poolUseOf(client._engineConfig),
 };

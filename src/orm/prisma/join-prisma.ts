@@ -1,11 +1,11 @@
-import { InboxError, invalidOption } from "../../errors.ts";
-import { currentTask, isUndone, type Task } from "../handler-task.ts";
+import { invalidOption } from "../../errors.ts";
+import type { Task } from "../handler-task.ts";
 import { markJoined } from "../joined-mark.ts";
-import { runInOrder } from "../nesting.ts";
 import { hasMethods } from "../orm-kind.ts";
 import { replaceMethod } from "../replace-method.ts";
-import { inNestedTransaction } from "./nested-transaction.ts";
-import { routeCall } from "./route-call.ts";
+import { inNestedTransaction } from "../joined/nested-transaction.ts";
+import { routeCall } from "../joined/route-call.ts";
+import { runInOrder } from "./prisma-nesting.ts";
 
 interface Options {
   readonly isolationLevel?: string;
@@ -30,20 +30,15 @@ export function joinPrisma(given: Client): Client {
   replaceMethod(client, "_request", (call, args, self) => {
     const request = args[0] as Parameters<Client["_request"]>[0];
     if (request.transaction !== undefined) return call(args);
-    // One branch of a `Promise.all` may go on after another has failed the transaction.
-    if (isUndone(currentTask()))
-      throw new InboxError("transaction-sealed", "This $transaction has been rolled back.");
     // Prisma batches only calls with the same transaction, so a page's `findUnique` never travels with a handler's.
     const inHandler = (task: Task): unknown => {
-      const { run, calls } = task;
+      const { run } = task;
       // Prisma gives a nested write its own transaction, because it can fail halfway without an SQL error.
-      if (calls === undefined && isNestedWrite(request.args))
+      if (task.transaction === undefined && isNestedWrite(request.args))
         return nest(task, self, [() => self._request(request), { isolationLevel: "ReadCommitted" }]);
       const transaction = (task.prismaTransaction ??= transactionOf(run.ormTransaction as Client));
       if (transaction === undefined) throw run.refuse("joined does not know this version of Prisma.");
-      const answer = self._request({ ...request, transaction });
-      calls?.push(answer);
-      return answer;
+      return self._request({ ...request, transaction });
     };
     return routeCall(client._engine, inHandler, () => call(args));
   });
@@ -97,15 +92,7 @@ function nest(task: Task, client: Client, [work, options]: readonly unknown[]): 
   const tx = new Proxy(client, {
     get: (target, name): unknown => (name === "$connect" ? undefined : Reflect.get(target, name)),
   });
-  return inNestedTransaction(task, mode, async (own) => {
-    own.calls = [];
-    try {
-      return await (Array.isArray(work) ? runInOrder(work) : (work as (tx: Client) => unknown)(tx));
-    } catch (error) {
-      // A call may have several statements, and none of them must come after the rollback.
-      own.isRolledBack = true;
-      await Promise.allSettled(own.calls);
-      throw error;
-    }
-  });
+  return inNestedTransaction(task, mode, () =>
+    Array.isArray(work) ? runInOrder(work) : (work as (tx: Client) => unknown)(tx),
+  );
 }
