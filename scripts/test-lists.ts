@@ -32,6 +32,9 @@ export const eachPush: Readonly<Record<"guards" | "wider", readonly string[]>> =
     "webhooks/copies.",
     "history/keys.",
     "relay/marks.",
+    // Each client commits a message whole or not at all.
+    "orm/programs/generated.",
+    "orm/joined/prisma-rollbacks.",
     // Crashes.
     "system/crash/crash-loop.",
     "system/crash/fatal-with-ready.",
@@ -53,6 +56,7 @@ export const eachPush: Readonly<Record<"guards" | "wider", readonly string[]>> =
     // The public types, joined clients, and the versions of peers that applications have.
     "types.",
     "orm/joined/",
+    "orm/programs/",
     "peers.",
     // The bodies of effects, the counts of routes, routes that share a pool, decisions in a replay, and a failover.
     "consumer/accepted-bodies.",

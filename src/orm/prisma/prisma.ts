@@ -78,8 +78,6 @@ function wordFor(action: string): string | undefined {
 interface Calls {
   made: number;
   succeeded: number;
-  /** How many nested transactions have begun. */
-  nested: number;
   readonly order: RollbackOrder;
 }
 
@@ -119,11 +117,11 @@ function orderRollbacks(client: Client, callsIn: ReadonlyMap<string | undefined,
 
 /**
  * Each rollback of Prisma's engine ends one level. Its client miscounts the levels if a nested transaction is just beginning or
- * ending, and would leave the transaction open.
+ * ending, and would leave the transaction open. The engine answers P2028 once the transaction is over.
  */
-async function rollBackAllLevels({ _engine: engine }: Client, id: string, levels: number): Promise<void> {
+async function rollBackAllLevels({ _engine: engine }: Client, id: string, atMost: number): Promise<void> {
   const isKnown = (error: unknown): boolean => codeOf(error) !== "P2028";
-  for (let left = levels; left > 0; left--)
+  for (let left = atMost; left > 0; left--)
     if (!(await engine.transaction("rollback", {}, { id }).then(() => true, isKnown))) return;
 }
 
@@ -183,10 +181,9 @@ export const prisma: OrmKind<Client, Transaction> = {
     );
     finishBatches(client._requestHandler?.dataloader?.options, (id) => callsIn.has(id));
     // A nested transaction sends statements that are not calls.
-    callBefore(client._engine, "transaction", ([, , options]) => {
-      const calls = callsIn.get((options as { readonly newTxId?: string }).newTxId);
-      if (calls !== undefined) calls.nested++;
-    });
+    callBefore(client._engine, "transaction", ([, , options]) =>
+      counted(callsIn.get((options as { readonly newTxId?: string }).newTxId)),
+    );
     followCalls(client._engine, "transaction", ([action, , options]) => {
       const { newTxId, id } = options as { readonly newTxId?: string; readonly id?: string };
       if (action === "start" && newTxId === undefined) return leaves();
@@ -201,7 +198,7 @@ export const prisma: OrmKind<Client, Transaction> = {
       const order = new RollbackOrder(() =>
         outsideHandlers(async () => await tx.$executeRawUnsafe(abortSql)),
       );
-      const calls = { made: 0, succeeded: 0, nested: 0, order };
+      const calls = { made: 0, succeeded: 0, order };
       if (id !== "") callsIn?.set(id, calls);
       callsOf.set(tx, calls);
       return work(tx);
@@ -209,7 +206,7 @@ export const prisma: OrmKind<Client, Transaction> = {
     try {
       await client.$transaction(noted, { maxWait: connectTimeoutMs, timeout: longestTimeoutMs });
     } catch (error) {
-      await rollBackAllLevels(client, id, callsIn?.get(id)?.nested ?? 0);
+      await rollBackAllLevels(client, id, callsIn?.get(id)?.made ?? 0);
       throw error;
     } finally {
       callsIn?.delete(id);
@@ -218,7 +215,7 @@ export const prisma: OrmKind<Client, Transaction> = {
   untroubled(tx) {
     const calls = callsOf.get(tx);
     // The claim is a call. If it was not counted, this version of Prisma works in another way.
-    return calls !== undefined && calls.made > 0 && calls.made === calls.succeeded && calls.nested === 0;
+    return calls !== undefined && calls.made > 0 && calls.made === calls.succeeded;
   },
   sourceOf: (client) => client._engine,
   idOf,

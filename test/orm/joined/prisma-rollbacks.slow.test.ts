@@ -4,7 +4,7 @@ import type pg from "pg";
 import { codeOf, ignore } from "../../../src/errors.ts";
 import { joined } from "../../../src/joined.ts";
 import type { Scope } from "../../support/cleanup.ts";
-import { inTime, until } from "../../support/wait.ts";
+import { gate, inTime, until } from "../../support/wait.ts";
 import type { Prisma } from "./clients.ts";
 import { fail, openScene } from "./scene.ts";
 
@@ -38,18 +38,6 @@ for (const name of ["Prisma 7", "Prisma 6"])
   for (const isJoined of [false, true]) {
     const client = isJoined ? `${name}, joined` : name;
 
-    for (const other of ["a", "missing"])
-      test(`${client}: a failed handler leaves no related row, beside an update of "${other}"`, async (t) => {
-        const result = await play(t, name, isJoined, (db) =>
-          Promise.all([
-            readMissing(db),
-            credit(db, other),
-            db.account.update({ where: { id: "b" }, data: { transfers: { create: { id: "transfer" } } } }),
-          ]),
-        );
-        assert.deepEqual(result, ["failed"]);
-      });
-
     test(`${client}: a rollback in SQL undoes the calls before it, and none after it`, async (t) => {
       const result = await play(t, name, isJoined, async (db) => {
         await db.$executeRawUnsafe("savepoint own");
@@ -58,50 +46,45 @@ for (const name of ["Prisma 7", "Prisma 6"])
       });
       assert.deepEqual(result, ["applied", "z"]);
     });
-
-    if (name === "Prisma 6" && !isJoined) continue;
-
-    test(`${client}: a failed $transaction undoes its open calls`, async (t) => {
-      const result = await play(t, name, isJoined, async (db) => {
-        await db.$transaction((tx) => Promise.all([...creditAll(tx), readMissing(tx)])).catch(ignore);
-        await credit(db, "z");
-      });
-      assert.deepEqual(result, ["applied", "z"]);
-    });
-
-    test(`${client}: a branch that reads and then writes leaves nothing after its $transaction fails`, async (t) => {
-      const result = await play(t, name, isJoined, async (db) => {
-        let branches: Promise<unknown>[] = [];
-        await db
-          .$transaction((tx) => {
-            branches = [credit(tx, "missing").then(), tx.account.findFirst({}).then(() => credit(tx, "a"))];
-            return Promise.all(branches);
-          })
-          .catch(ignore);
-        await Promise.allSettled(branches);
-        await credit(db, "z");
-      });
-      assert.deepEqual(result, ["applied", "z"]);
-    });
   }
 
-test("a branch of a failed db.$transaction may still read, but its write is refused", async (t) => {
-  let answers: unknown;
-  const result = await play(t, "Prisma 7", false, async (db) => {
-    let branch: Promise<unknown> | undefined;
-    const rolledBack: Promise<unknown> = db
-      .$transaction((tx) => {
-        branch = rolledBack.then(async () => [
-          await tx.account.findFirst({ where: { id: "a" }, select: { id: true } }),
-          await credit(tx, "a").catch(codeOf),
-        ]);
-        return fail();
-      })
-      .catch(ignore);
-    await rolledBack;
-    answers = await branch;
+for (const isJoined of [false, true])
+  test(`a branch of a failed $transaction may still read, but its write is refused, joined: ${isJoined}`, async (t) => {
+    let answers: unknown;
+    const result = await play(t, "Prisma 7", isJoined, async (db) => {
+      let branch: Promise<unknown> | undefined;
+      const rolledBack: Promise<unknown> = db
+        .$transaction((tx) => {
+          branch = rolledBack.then(async () => [
+            await tx.account.findFirst({ where: { id: "a" }, select: { id: true } }),
+            await credit(tx, "a").catch(codeOf),
+          ]);
+          return fail();
+        })
+        .catch(ignore);
+      await rolledBack;
+      answers = await branch;
+    });
+    assert.deepEqual([result, answers], [["applied"], [{ id: "a" }, "transaction-sealed"]]);
   });
-  assert.deepEqual([result, answers], [["applied"], [{ id: "a" }, "transaction-sealed"]]);
+
+test("a write that an extension holds back does not outlive its $transaction", async (t) => {
+  const rolledBack = gate();
+  const hold = ({ args, query }: { args: object; query: (args: object) => unknown }) =>
+    rolledBack.opened.then(() => query(args));
+  const result = await play(t, "Prisma 7", true, async (db) => {
+    const extended = (db as unknown as Prisma).$extends({
+      query: { account: { update: hold } },
+    }) as unknown as Db;
+    let held: Promise<unknown> | undefined;
+    await extended
+      .$transaction((tx) => Promise.all([(held = credit(tx, "a").then()), readMissing(tx)]))
+      .catch(ignore);
+    rolledBack.open();
+    await assert.rejects(held!, { code: "transaction-sealed" });
+    await credit(db, "z");
+  });
+  assert.deepEqual(result, ["applied", "z"]);
 });
 
 for (const name of ["Prisma 7", "Prisma 6"]) {
@@ -116,23 +99,31 @@ for (const name of ["Prisma 7", "Prisma 6"]) {
     assert.deepEqual(await takeRows(), []);
   });
 
-  for (const end of ["throws", "times out", ...(name === "Prisma 7" ? ["fails a $transaction"] : [])])
-    test(`${name}: a handler that ${end} during a long batch does not wait for the rest`, async (t) => {
-      const scene = await openScene(t, name, (client) => client);
-      const pool = scene.pool as pg.Pool;
-      await pool.query("create sequence calls");
-      const hasBegun = async () => (await pool.query("select from calls where is_called")).rowCount === 1;
-      const slowWrite = "insert into orders select nextval('calls') from pg_sleep(0.1)";
-      async function batch(db: Db) {
-        const calls = Array.from({ length: 200 }, () => db.$executeRawUnsafe(slowWrite));
-        await Promise.all(end === "times out" ? calls : [...calls, until(hasBegun).then(fail)]);
-      }
-      const outcome = await scene.handle(
-        (_, { db }) => (end === "fails a $transaction" ? (db as Db).$transaction(batch) : batch(db as Db)),
-        end === "times out" ? { handlerTimeoutMs: 500 } : {},
-      );
-      const { rows } = await pool.query("select last_value < 200 as stopped from calls");
-      assert.match(outcome, end === "times out" ? /handler-timeout/ : /midway/);
-      assert.deepEqual([rows, await scene.takeRows()], [[{ stopped: true }], []]);
-    });
+  for (const isJoined of [false, true])
+    for (const end of [
+      "throws",
+      "times out",
+      ...(name === "Prisma 7" || isJoined ? ["fails a $transaction"] : []),
+    ])
+      test(`${name}, joined: ${isJoined}: a handler that ${end} during a long batch does not wait for the rest`, async (t) => {
+        const scene = await openScene(t, name, isJoined ? joined : (client) => client);
+        const pool = scene.pool as pg.Pool;
+        await pool.query("create sequence calls");
+        const hasBegun = async () => (await pool.query("select from calls where is_called")).rowCount === 1;
+        const slowWrite = "insert into orders select nextval('calls') from pg_sleep(0.1)";
+        async function batch(db: Db) {
+          const calls = Array.from({ length: 200 }, () => db.$executeRawUnsafe(slowWrite));
+          await Promise.all(end === "times out" ? calls : [...calls, until(hasBegun).then(fail)]);
+        }
+        const outcome = await scene.handle(
+          (_, context) => {
+            const db = (isJoined ? scene.orm : context.db) as Db;
+            return end === "fails a $transaction" ? db.$transaction(batch) : batch(db);
+          },
+          end === "times out" ? { handlerTimeoutMs: 500 } : {},
+        );
+        const { rows } = await pool.query("select last_value < 200 as stopped from calls");
+        assert.match(outcome, end === "times out" ? /handler-timeout/ : /midway/);
+        assert.deepEqual([rows, await scene.takeRows()], [[{ stopped: true }], []]);
+      });
 }

@@ -140,7 +140,7 @@ interface Namespace {
   get(name: "transaction"): Transaction | undefined;
 }
 
-async function clsNamespace(): Promise<Namespace> {
+export async function clsNamespace(): Promise<Namespace> {
   const folder = await installPackages("cls-hooked", { "cls-hooked": "4.2.2" });
   const cls = createRequire(join(folder, "package.json"))("cls-hooked") as Record<
     "getNamespace" | "createNamespace",

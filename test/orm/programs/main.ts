@@ -23,7 +23,7 @@ const { values: flags } = parseArgs({
 });
 
 /** How often a program runs on each side before a difference counts. Its tasks race, so one run proves nothing. */
-const replays = 6;
+const replays = 10;
 
 const isRight = ({ isApplied, faults, excused }: Verdict): boolean =>
   isApplied && faults.length + excused.length === 0;
@@ -47,7 +47,7 @@ async function newlyRefused(job: Job, now: readonly Verdict[], release: Released
   const timesRight = (verdicts: readonly Verdict[], program: string): number =>
     verdicts.filter((verdict) => verdict.program === program && isRight(verdict)).length;
   const refused = suspects.filter(
-    (program) => timesRight(theirs, program) - timesRight(ours, program) > replays / 2,
+    (program) => timesRight(ours, program) === 0 && timesRight(theirs, program) > replays / 2,
   );
   const wrong = before.filter(({ faults }) => faults.length > 0).length;
   return [

@@ -1,0 +1,75 @@
+// Code that goes on after it has rolled back a transaction itself. The generated programs have no such forms.
+import assert from "node:assert/strict";
+import test from "node:test";
+import type { Knex } from "knex";
+import { sql, type Kysely } from "kysely";
+import { ignore } from "../../../src/errors.ts";
+import { afterCommit, joined } from "../../../src/joined.ts";
+import { fail, openScene } from "./scene.ts";
+
+for (const isJoined of [false, true]) {
+  test(`a callback of Knex may roll back, and then write a note, joined: ${isJoined}`, async (t) => {
+    const { handle, orm, takeRows } = await openScene(t, "Knex", isJoined ? joined : (client) => client);
+    const called: string[] = [];
+    const outcome = await handle(async (_, context) => {
+      const db = (isJoined ? orm : context.db) as Knex;
+      await new Promise<void>((noted) => {
+        void db.transaction(async (trx) => {
+          await trx("orders").insert({ id: "undone" });
+          await afterCommit(() => called.push("undone"));
+          await trx.rollback();
+          await db("orders").insert({ id: "note" });
+          await afterCommit(() => called.push("note"));
+          noted();
+        });
+      });
+    });
+    assert.deepEqual([outcome, await takeRows(), called], ["applied", ["note"], ["note"]]);
+  });
+
+  test(`a rollback without a callback warns that it has dropped a function, joined: ${isJoined}`, async (t) => {
+    const { handle, orm, logged } = await openScene(t, "Knex", isJoined ? joined : (client) => client);
+    const outcome = await handle(async (_, { db }) => {
+      const trx = await ((isJoined ? orm : db) as Knex).transaction();
+      await afterCommit(fail);
+      await trx.rollback();
+    });
+    assert.equal(outcome, "applied");
+    assert.match(logged.join("\n"), /^warn: A transaction without a callback rolled back[^\n]*$/);
+  });
+}
+
+test("a connection of Kysely goes on after its transactions have failed", async (t) => {
+  const { handle, orm, write, takeRows } = await openScene(t, "Kysely", joined);
+  type Db = Kysely<{ orders: { id: string } }>;
+  const insert = (db: Db, id: string) => db.insertInto("orders").values({ id }).execute();
+  const outcome = await handle(() =>
+    (orm as Db).connection().execute(async (connection) => {
+      await insert(connection, "a");
+      await connection.transaction().execute((trx) => insert(trx, "b"));
+      await connection
+        .transaction()
+        .execute((trx) => insert(trx, "x").then(fail))
+        .catch(ignore);
+      const trx = await connection.startTransaction().execute();
+      await insert(trx, "y");
+      await trx.rollback().execute();
+      for (const text of ["begin", "insert into orders values ('z')", "rollback"])
+        await sql.raw(text).execute(connection);
+      await insert(connection, "c");
+      await write("d");
+    }),
+  );
+  assert.deepEqual([outcome, await takeRows()], ["applied", [..."abcd"]]);
+});
+
+test("a savepoint in SQL works through a joined Kysely", async (t) => {
+  const { handle, orm, write, takeRows } = await openScene(t, "Kysely", joined);
+  const outcome = await handle(async () => {
+    await sql`savepoint own`.execute(orm as Kysely<unknown>);
+    await write("x");
+    await sql`rollback to own`.execute(orm as Kysely<unknown>);
+    await write("a");
+  });
+  assert.deepEqual([outcome, await takeRows()], ["applied", ["a"]]);
+});
