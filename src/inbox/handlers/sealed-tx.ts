@@ -41,6 +41,8 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   #failed: unknown;
   /** The error that has aborted the transaction, until a rollback to a savepoint. */
   #abortedBy: unknown;
+  /** The same, but it stays. A branch may fail with "aborted" just before another branch's rollback. */
+  #lastAbortedBy: unknown;
   #fault: InboxError | undefined;
   /** Statements that failed, and that the server may never have seen. */
   #unsent: { readonly answer: WatchedAnswer<unknown>; readonly error: unknown }[] | undefined;
@@ -159,7 +161,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
 
   #aborted(error: unknown): void {
     this.#savepoints?.aborted();
-    if (!hasCode(error, "25P02")) this.#abortedBy ??= error;
+    if (!hasCode(error, "25P02")) this.#lastAbortedBy = this.#abortedBy ??= error;
   }
 
   /** Also fails the message if the handler never sees this error: Knex's `rollback()` resolves. */
@@ -308,10 +310,14 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   /** "Current transaction is aborted" names no reason. If that has failed the handler, the first error becomes its cause. */
   addFirstError(thrown: unknown): void {
     const last = [...causes(thrown)].at(-1);
-    if (this.#abortedBy === undefined || last === this.#abortedBy || !/^(?:25P02|3B001)$/.test(codeOf(last)))
+    if (
+      this.#lastAbortedBy === undefined ||
+      last === this.#lastAbortedBy ||
+      !/^(?:25P02|3B001)$/.test(codeOf(last))
+    )
       return;
     Reflect.defineProperty(last as object, "cause", {
-      value: this.#abortedBy,
+      value: this.#lastAbortedBy,
       configurable: true,
       writable: true,
     });

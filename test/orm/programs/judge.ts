@@ -42,6 +42,8 @@ function limitOfSurvival(call: Call, undoer: Call, { calls }: Trace): string | u
 /** Judges one row, effect or callback of the run that was committed. */
 function judgeThing(call: Call, trace: Trace, exists: boolean): Finding | undefined {
   const thing = thingOf(call);
+  // A transaction that begins after the commit is the client's own, and has nothing to do with the handler.
+  if (call.within.length > 0 && call.within[0]!.began > trace.endedAt!) return undefined;
   const undoer = call.within.findLast(({ ok }) => ok === false);
   const outlives = (call.ended ?? Infinity) > trace.endedAt!;
   if (undoer !== undefined)
