@@ -34,8 +34,8 @@ export interface Task {
   isInCallback?: boolean;
   /** Whether its transaction has failed. All its work is then undone, also the work of branches that go on. */
   isRolledBack?: boolean;
-  /** The tick at which its code rolled back by hand. The work that follows belongs to the transaction around it. */
-  rolledBackAt?: number;
+  /** The tick at which its code rolled back by hand. The rest of its callback belongs to the transaction around it. */
+  rolledBackAt?: number | undefined;
   /** For a transaction without a callback: the task that uses its object. */
   usedFrom?: Task | undefined;
   /** The last transaction that `callNesting` has opened inside it. */

@@ -1,6 +1,6 @@
 import { ignore } from "../errors.ts";
 import { callingHandler } from "./handler-scope.ts";
-import { asPartOf, currentTask, inTask, isInHandler, type Task } from "./handler-task.ts";
+import { asPartOf, currentTask, inTask, type Task } from "./handler-task.ts";
 import { callNesting } from "./nesting.ts";
 import { replaceMethod } from "./replace-method.ts";
 
@@ -10,6 +10,7 @@ interface Transaction {
   [taskOf]?: Task | undefined;
   readonly parent?: Transaction | undefined;
   readonly name: string;
+  readonly finished?: string;
   savepoints: unknown[];
 }
 
@@ -29,7 +30,7 @@ export function followSequelize(db: object): void {
     const begin = (): Promise<Transaction> => (call(args) as Promise<Transaction>).then(withOwnName);
     return asPartOf(options.transaction[taskOf], () =>
       typeof args[1] === "function"
-        ? callNesting(call, args, { inner: withOwnName })
+        ? callNesting(call, args, { inner: (given, task) => closedByCommit(withOwnName(given), task) })
         : byHand(begin, options),
     );
   });
@@ -51,8 +52,13 @@ async function byHand(
   const parent = currentTask()!;
   const task: Task = { run: parent.run, parent, isOpen: true, isInCallback: true };
   const transaction = Object.assign(await inTask(task, begin), { [taskOf]: task });
-  replaceMethod(transaction, "commit", (call, args) => ((task.isOpen = false), call(args)));
   replaceMethod(transaction, "rollback", (call, args) => asPartOf(task, () => call(args)));
+  return closedByCommit(transaction, task);
+}
+
+/** The commit of a nested transaction sends no statement, and a hook may throw after it. */
+function closedByCommit(transaction: Transaction, task: Task): Transaction {
+  replaceMethod(transaction, "commit", (call, args) => ((task.isOpen = false), call(args)));
   return transaction;
 }
 
@@ -68,8 +74,8 @@ export function keepContext(db: object): void {
   Reflect.set(db, keeps, namespace);
   replaceMethod(namespace, "get", (call, args) => {
     const found = call(args);
-    return found === null && args[0] === "transaction" && isInHandler()
-      ? (callingHandler(db)?.db ?? null)
-      : found;
+    if (found !== null || args[0] !== "transaction") return found;
+    const own = callingHandler(db)?.db as Transaction | undefined;
+    return own?.finished === "rollback" || currentTask()?.run.state === "rolled-back" ? (own ?? null) : null;
   });
 }

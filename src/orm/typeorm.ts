@@ -1,3 +1,4 @@
+import { currentTask, inTask } from "./handler-task.ts";
 import { followNesting, type Nesting } from "./nesting.ts";
 import {
   callBefore,
@@ -8,9 +9,11 @@ import {
   type OrmKind,
   type PgCounts,
 } from "./orm-kind.ts";
+import { replaceMethod } from "./replace-method.ts";
 import { classOf, families } from "./watch-family.ts";
 
 interface QueryRunner {
+  readonly broadcaster: object;
   /** Named `connection` in TypeORM 0.3. */
   readonly dataSource?: object;
   readonly connection?: object;
@@ -39,6 +42,12 @@ interface DataSource {
 /** TypeORM names a savepoint by a depth that it counts only after the answer. */
 const nesting: Nesting = { collidesWith: (sibling) => sibling.isInCallback !== true };
 
+/** What a subscriber writes after a rollback belongs to the transaction around it. */
+function afterRollback(call: (args: unknown[]) => unknown, args: unknown[]): unknown {
+  const task = args[0] === "AfterTransactionRollback" ? currentTask() : undefined;
+  return task?.isRolledBack === true ? inTask(task.parent!, () => call(args)) : call(args);
+}
+
 /** TypeORM: `dataSource.transaction((manager) => …)`. */
 export const typeorm: OrmKind<DataSource, EntityManager> = {
   name: "TypeORM",
@@ -64,7 +73,10 @@ export const typeorm: OrmKind<DataSource, EntityManager> = {
     );
   },
   lacks: ({ driver }) => missingIn(driver.createQueryRunner("master"), "query", "transactionDepth"),
-  forHandler: (manager) => followNesting(manager, nesting),
+  forHandler(manager) {
+    replaceMethod(manager.queryRunner!.broadcaster, "broadcast", afterRollback);
+    return followNesting(manager, nesting);
+  },
   poolOf: ({ driver }) => driver.master,
   poolUse: ({ driver: { master: pool } }) => pool && { max: pool.options.max, demand: demandOf(pool) },
   senderOf: async ({ queryRunner }) => [await queryRunner!.connect(), "query"],

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { Sequelize } from "sequelize";
+import { Sequelize, type Transaction } from "sequelize";
 import { detached } from "../../src/joined.ts";
 import { message } from "../inbox/support.ts";
 import { gate } from "../support/wait.ts";
@@ -35,4 +35,22 @@ test("after a rollback, Sequelize refuses only the calls that would have joined 
   Sequelize.useCLS((await clsNamespace()) as never);
   assert.deepEqual(await lateCalls("committed", false), allWork);
   assert.deepEqual(await lateCalls("rolled back", true), allWork.with(0, "rejected"));
+});
+
+test("a running or committed handler may leave Sequelize's context", async (t) => {
+  const { inbox, orm, balance } = await testOrm(t, "Sequelize");
+  const namespace = await clsNamespace();
+  Sequelize.useCLS(namespace as never);
+  let later: Promise<unknown> | undefined;
+  const { outcome } = await inbox.process(message("m"), async (_, { db }) => {
+    later = new Promise((committed) => (db as Transaction).afterCommit(committed)).then(() =>
+      (orm as Sequelize).query("update account set balance = 1 where id = 'a'"),
+    );
+    namespace.run(() => {
+      namespace.set("transaction", null);
+      assert.equal(namespace.get("transaction"), null);
+    });
+  });
+  await later;
+  assert.deepEqual([outcome, await balance()], ["applied", 1]);
 });

@@ -123,7 +123,7 @@ export async function callHandler<Subject>(
     // An ORM needs several promises to get from a call to its statement. They have all run by the next tick.
     await new Promise(nextTick);
     running = sealed.late;
-  } else if (running === 0 && tasks.areWanted) {
+  } else if (running === 0 && (tasks.areWanted || sealed.hasSavepoints)) {
     await new Promise(nextTick);
     running = own.late;
   }

@@ -8,6 +8,8 @@ export interface Write {
   readonly text: string;
   readonly task: Task | undefined;
   readonly sentAt: number;
+  /** Whether its task was undone by then. */
+  readonly isLate: boolean;
   answeredAt: number;
   undoneBy?: Rollback;
 }
@@ -36,7 +38,8 @@ export class HandlerWrites {
 
   /** Call it in the task that sends a statement, or asks for an effect or a callback. */
   sent(kind: Write["kind"], text = ""): Write {
-    return { kind, text, task: currentTask(), sentAt: ++this.#tick, answeredAt: Infinity };
+    const task = currentTask();
+    return { kind, text, task, sentAt: ++this.#tick, isLate: isUndone(task), answeredAt: Infinity };
   }
 
   succeeded(write: Write): void {
@@ -101,8 +104,12 @@ const transactionOf = (task: Task | undefined): Task | undefined =>
 const anyAround = (task: Task | undefined, holds: (transaction: Task) => boolean): boolean =>
   task !== undefined && ((task.savepoint !== undefined && holds(task)) || anyAround(task.parent, holds));
 
-const mustBeGone = ({ task, sentAt }: Write): boolean =>
-  isUndone(task) || anyAround(task, ({ rolledBackAt = 0 }) => sentAt < rolledBackAt);
+const isUndoneFor = (task: Task | undefined, sentAt: number): boolean =>
+  task !== undefined &&
+  (sentAt < (task.rolledBackAt ?? (task.isRolledBack === true ? Infinity : 0)) ||
+    isUndoneFor(task.parent, sentAt));
+
+const mustBeGone = ({ task, sentAt, isLate }: Write): boolean => isLate || isUndoneFor(task, sentAt);
 
 const changes = ({ kind, text }: Write): boolean =>
   kind === "effect" || (kind !== "callback" && !leavesNoTrace(text));
@@ -134,5 +141,7 @@ function isBeside({ kind, task, sentAt, undoneBy }: Write): boolean {
 function isLost(write: Write): boolean {
   const { owner } = write.undoneBy!;
   if (owner === undefined || write.task?.run !== owner.run) return false;
+  // The code that holds a transaction without a callback may read beside it, with any function.
+  if (write.task === owner.usedFrom && /^\s*select\s/i.test(write.text)) return false;
   return !isWithin(write.task, owner) && !mustBeGone(write) && !isBeside(write);
 }

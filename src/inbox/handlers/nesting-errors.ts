@@ -6,7 +6,7 @@ export const lostError = (): InboxError =>
   new InboxError(
     "handler-failed",
     "A nested transaction rolled back, and undid a write that another task of the handler had made meanwhile. So nothing is committed. " +
-      "Await the transaction before or after the other writes, and not beside them.",
+      "Await the transaction before or after the other writes, and not beside them. While a transaction without a callback is open, write only through its object.",
   );
 
 /** A nested transaction has lost its savepoint to another, or could not roll back. */

@@ -76,8 +76,8 @@ function noteInTask({ command, name }: SavepointCommand, { task, sentAt }: Write
   if (task?.isOpen !== true) return;
   if (command === "savepoint") task.savepoint ??= name;
   if (command !== "rollback" || name !== task.savepoint) return;
-  if (task.isInCallback === true) task.rolledBackAt = sentAt;
-  else task.isRolledBack = true;
+  task.rolledBackAt = task.isInCallback === true ? sentAt : undefined;
+  if (task.isInCallback !== true) task.isRolledBack = true;
 }
 
 const has = (use: SavepointUse, wanted: SavepointCommand["command"]): boolean =>

@@ -284,6 +284,10 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return this.#late;
   }
 
+  get hasSavepoints(): boolean {
+    return this.#savepoints !== undefined;
+  }
+
   /** Whether the handler called its `db`, as far as that is noticed. */
   get touched(): boolean {
     return this.#touched;
@@ -307,20 +311,16 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return mismatch && { lost: lostError, "not-undone": crossedError, unfinished: leftNested }[mismatch]();
   }
 
-  /** "Current transaction is aborted" names no reason. If that has failed the handler, the first error becomes its cause. */
+  /**
+   * "Current transaction is aborted" names no reason, and neither does a constraint that misses an undone write. If such an error has
+   * failed the handler, the first error becomes its cause.
+   */
   addFirstError(thrown: unknown): void {
     const last = [...causes(thrown)].at(-1);
-    if (
-      this.#lastAbortedBy === undefined ||
-      last === this.#lastAbortedBy ||
-      !/^(?:25P02|3B001)$/.test(codeOf(last))
-    )
-      return;
-    Reflect.defineProperty(last as object, "cause", {
-      value: this.#lastAbortedBy,
-      configurable: true,
-      writable: true,
-    });
+    if (this.#lastAbortedBy === undefined || !isFromServer(last)) return;
+    const isAborted = last !== this.#lastAbortedBy && /^(?:25P02|3B001)$/.test(codeOf(last));
+    const value = isAborted ? this.#lastAbortedBy : this.#writes.mismatch === "lost" && lostError();
+    if (value) Reflect.defineProperty(last as object, "cause", { value, configurable: true, writable: true });
   }
 
   /** The error of a statement that the handler has not awaited. If the driver refused it, the transaction would commit without it. */

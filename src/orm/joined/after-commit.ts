@@ -17,7 +17,9 @@ export function afterCommit(callback: () => unknown): Promise<void> {
   if (task === undefined && tasks.outOfSight > 0) throw new InboxError("interrupted", callerUnknown);
   if (task === undefined) return Promise.resolve(callback()).then(ignore);
   const { run } = task;
-  const call = (): unknown => (isUndone(task) ? undefined : callback());
+  // After a rollback by hand, the rest of that callback belongs to the transaction around it.
+  const owner = task.rolledBackAt !== undefined && task.isInCallback === true ? task.parent : task;
+  const call = (): unknown => (isUndone(owner) ? undefined : callback());
   if (run.state === "committed") return Promise.resolve(call()).then(ignore);
   run.afterCommit(call);
   return Promise.resolve();

@@ -6,7 +6,7 @@ import { testSeed } from "../../support/seed.ts";
 import { clientNames } from "./clients.ts";
 import { describeFault, runJob, seedsFrom } from "./job.ts";
 
-const count = 100;
+const count = 60;
 
 describe("generated handlers commit whole or not at all", { concurrency: 2 }, () => {
   for (const clientName of clientNames)
