@@ -62,9 +62,12 @@ export const inTask = <T>(task: Task, work: () => T): T => tasks.storage.run(tas
 export const isWithin = (task: Task | undefined, outer: Task): boolean =>
   task !== undefined && (task === outer || isWithin(task.parent, outer));
 
-/** Whether a nested transaction has undone the work of this task. */
+/** Whether a nested transaction has undone the work of this task, or has outlived its handler and can no longer commit. */
 export const isUndone = (task: Task | undefined): boolean =>
-  task !== undefined && (task.isRolledBack === true || isUndone(task.parent));
+  task !== undefined &&
+  (task.isRolledBack === true ||
+    (task.isOpen === true && task.run.state !== "running") ||
+    isUndone(task.parent));
 
 /** The error for work of a task that is undone. */
 export const undoneError = (): InboxError =>

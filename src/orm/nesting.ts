@@ -27,26 +27,21 @@ export function callNesting(call: (args: unknown[]) => unknown, args: unknown[],
   const parent = currentTask();
   if (at < 0 || parent?.run.state !== "running") return call(args);
   const task: Task = { run: parent.run, parent, isOpen: true };
-  let returned: unknown;
   const work: Work = (db, ...rest) =>
-    (returned = inCallback(task, () => (args[at] as Work)(nesting.inner?.(db, task) ?? db, ...rest)));
+    inCallback(task, () => (args[at] as Work)(nesting.inner?.(db, task) ?? db, ...rest));
   const begin = (): unknown =>
     isUndone(parent) ? Promise.reject(undoneError()) : inTask(task, () => call(args.with(at, work)));
   const sibling = parent.lastNested;
   const waits = sibling?.task.isOpen === true && nesting.collidesWith?.(sibling.task) === true;
   const result = waits ? sibling.ended.then(begin) : begin();
   if (!isThenable(result)) return result;
-  const end = (): void => {
-    task.isOpen = false;
-    if (returned === undefined) leaveCallback(task);
-  };
   const settled = result.then(
-    (value) => (end(), value),
+    (value) => ((task.isOpen = false), value),
     (error: unknown) => {
       // Its rollback may have been refused, or may have gone to another savepoint.
       if (task.isOpen && task.savepoint !== undefined && task.rolledBackAt === undefined)
         task.isRolledBack = true;
-      end();
+      task.isOpen = false;
       throw error;
     },
   );
@@ -60,15 +55,13 @@ function inCallback(task: Task, callback: () => unknown): unknown {
   const returned = callback();
   // A subclass may be a lazy query, which `then` would send.
   const isPending = returned instanceof Promise && returned.constructor === Promise;
-  const leave = (): void => leaveCallback(task);
+  const leave = (): void => {
+    task.isInCallback = false;
+    if (task.rolledBackAt !== undefined) task.isRolledBack = true;
+  };
   task.isInCallback = isPending || returned === undefined;
   if (isPending) returned.then(leave, leave);
   return returned;
-}
-
-function leaveCallback(task: Task): void {
-  task.isInCallback = false;
-  if (task.rolledBackAt !== undefined) task.isRolledBack = true;
 }
 
 const followed = Symbol("gives nested transactions their tasks");

@@ -7,6 +7,7 @@ const harmless = new RegExp(
     "select|from|join|lateral|on|using|where|having|by|as|union|all|distinct|values|over|filter|materialized",
     "and|or|not|in|any|exists|when|then|else|between|like|ilike|limit|offset|array|row|cast",
     "count|sum|min|max|avg|coalesce|nullif|lower|upper|now|row_number|array_agg|to_jsonb?|row_to_json",
+    "date_trunc|extract|to_char|concat|length|round|abs|greatest|least|string_agg|unnest",
     "jsonb?_(?:agg|build_array|build_object)",
   ].join("|")})$`,
 );

@@ -45,7 +45,9 @@ const nesting: Nesting = { collidesWith: (sibling) => sibling.isInCallback !== t
 /** What a subscriber writes after a rollback belongs to the transaction around it. */
 function afterRollback(call: (args: unknown[]) => unknown, args: unknown[]): unknown {
   const task = args[0] === "AfterTransactionRollback" ? currentTask() : undefined;
-  return task?.isRolledBack === true ? inTask(task.parent!, () => call(args)) : call(args);
+  return task?.isRolledBack === true
+    ? inTask({ run: task.run, parent: task.parent! }, () => call(args))
+    : call(args);
 }
 
 /** TypeORM: `dataSource.transaction((manager) => …)`. */

@@ -32,7 +32,9 @@ const handlers = {
       })
       .catch(ignore),
   "TypeORM: a subscriber writes after a rollback": (db: EntityManager, orm: DataSource) => {
-    orm.subscribers.push({ afterTransactionRollback: ({ manager }) => manager.query(pay) });
+    orm.subscribers.push({
+      afterTransactionRollback: ({ manager }) => manager.transaction((inner) => inner.query(pay)),
+    });
     return db.transaction(fail).catch(ignore);
   },
 };

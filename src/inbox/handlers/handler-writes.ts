@@ -141,7 +141,5 @@ function isBeside({ kind, task, sentAt, undoneBy }: Write): boolean {
 function isLost(write: Write): boolean {
   const { owner } = write.undoneBy!;
   if (owner === undefined || write.task?.run !== owner.run) return false;
-  // The code that holds a transaction without a callback may read beside it, with any function.
-  if (write.task === owner.usedFrom && /^\s*select\s/i.test(write.text)) return false;
   return !isWithin(write.task, owner) && !mustBeGone(write) && !isBeside(write);
 }

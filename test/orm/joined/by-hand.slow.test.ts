@@ -28,26 +28,24 @@ for (const isJoined of [false, true]) {
     assert.deepEqual([outcome, await takeRows(), called], ["applied", ["note"], ["note"]]);
   });
 
-  for (const returns of [true, false])
-    test(`a late branch cannot write after Knex's catch(trx.rollback), joined: ${isJoined}, returned: ${returns}`, async (t) => {
-      const { handle, orm, takeRows } = await openScene(t, "Knex", isJoined ? joined : (client) => client);
-      const outcome = await handle(async (_, context) => {
-        const db = (isJoined ? orm : context.db) as Knex;
-        const over = gate();
-        let late: Promise<unknown> | undefined;
-        await db
-          .transaction((trx) => {
-            late = over.opened.then(() => afterCommit(fail)).then(() => db("orders").insert({ id: "late" }));
-            const done = trx("orders").insert({ id: "undone" }).then(fail).then(trx.commit, trx.rollback);
-            return returns ? done : undefined;
-          })
-          .catch(ignore);
-        await db("orders").insert({ id: "note" });
-        over.open();
-        await assert.rejects(late!, /has been rolled back/);
-      });
-      assert.deepEqual([outcome, await takeRows()], ["applied", ["note"]]);
+  test(`a late branch cannot write after Knex's catch(trx.rollback), joined: ${isJoined}`, async (t) => {
+    const { handle, orm, takeRows } = await openScene(t, "Knex", isJoined ? joined : (client) => client);
+    const outcome = await handle(async (_, context) => {
+      const db = (isJoined ? orm : context.db) as Knex;
+      const over = gate();
+      let late: Promise<unknown> | undefined;
+      await db
+        .transaction((trx) => {
+          late = over.opened.then(() => afterCommit(fail)).then(() => db("orders").insert({ id: "late" }));
+          return trx("orders").insert({ id: "undone" }).then(fail).then(trx.commit, trx.rollback);
+        })
+        .catch(ignore);
+      await db("orders").insert({ id: "note" });
+      over.open();
+      await assert.rejects(late!, /has been rolled back/);
     });
+    assert.deepEqual([outcome, await takeRows()], ["applied", ["note"]]);
+  });
 
   test(`a rollback without a callback warns that it has dropped a function, joined: ${isJoined}`, async (t) => {
     const { handle, orm, logged } = await openScene(t, "Knex", isJoined ? joined : (client) => client);

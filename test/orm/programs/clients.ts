@@ -138,6 +138,8 @@ function withDrizzle(global: NodePgDatabase, pool: pg.Pool | Sql, close: () => P
 
 interface Namespace {
   get(name: "transaction"): Transaction | undefined;
+  set(name: "transaction", value: null): void;
+  run(work: () => void): void;
 }
 
 export async function clsNamespace(): Promise<Namespace> {
