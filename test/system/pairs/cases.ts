@@ -3,9 +3,10 @@ import { seededRandom, type Random } from "../../../examples/demo/random.ts";
 import { outages, type Entry } from "./lists/entry.ts";
 import { events, type EventName } from "./lists/events.ts";
 import { features, type FeatureName } from "./lists/features.ts";
+import { troubles, type TroubleName } from "./lists/troubles.ts";
 
-export type Name = FeatureName | EventName | "backlog";
-/** A feature of each group, and up to two events, in the order of the lists. With `backlog`, it plays `catch-up.ts`. */
+export type Name = FeatureName | EventName | TroubleName | "backlog";
+/** A feature of each group, and up to two events, in the order of the lists. With `backlog`, it plays `catch-up.ts`. With troubles in place of events, it plays `steady.ts`. */
 export type Case = readonly Name[];
 export type Pair = readonly [Name, Name];
 
@@ -13,9 +14,14 @@ const groups = Object.values(features).map((group) => Object.keys(group) as Name
 const eventNames = Object.keys(events) as Name[];
 /** Its course knows the lanes of an ordinary service. */
 const backlog: Entry = { needs: ["ids", "own", "usual-pool", "service"] };
-export const entries = Object.assign({ backlog }, ...Object.values(features), events) as Record<Name, Entry>;
+export const entries = Object.assign({ backlog }, ...Object.values(features), events, troubles) as Record<
+  Name,
+  Entry
+>;
 const defaults: readonly Name[] = groups.map((group) => group[0]!);
-export const names: readonly Name[] = [...groups.flat(), ...eventNames, "backlog"];
+/** These have a course of their own, and cover no pair. */
+const ownCourses: readonly Name[] = [...(Object.keys(troubles) as Name[]), "backlog"];
+export const names: readonly Name[] = [...groups.flat(), ...eventNames, ...ownCourses];
 
 const groupOf = (name: string): readonly Name[] | undefined =>
   groups.find((group) => group.includes(name as Name));
@@ -49,7 +55,7 @@ export const whyApart = (pair: Pair): string | undefined =>
 
 const canMeet = (pair: Pair): boolean => (whyApart(pair) ?? refusalOfPair(pair)) === undefined;
 
-const allPairs = pairsIn(names).filter(([a, b]) => !groupOf(a)?.includes(b) && b !== "backlog");
+const allPairs = pairsIn(names).filter(([a, b]) => !groupOf(a)?.includes(b) && !ownCourses.includes(b));
 export const pairs = {
   possible: allPairs.filter(canMeet),
   refused: allPairs.filter(refusalOfPair),
@@ -69,7 +75,7 @@ export const obstaclesOf = (name: Name, one: Case): readonly string[] =>
  * So `github,refuses,pause-route` covers a 403 after a pause, but not a 403 for GitHub.
  */
 export function pairsMetIn(one: Case): readonly Pair[] {
-  if (one.includes("backlog")) return [];
+  if (one.some((name) => ownCourses.includes(name))) return [];
   const free = one.filter((name) => obstaclesOf(name, one).length === 0);
   const held = one
     .filter((name) => !free.includes(name))
@@ -173,6 +179,33 @@ export const backlogCases = {
     ["source", "effects", "pause-destination"],
     ["source", "effects", "failing-destination"],
   ),
+};
+
+const troubleLists: readonly Case[] = [
+  ["tenant-down", "second-outage"],
+  ["few-time-out"],
+  ["rate-limit"],
+  ["peak"],
+  ["stalled-database"],
+];
+const withEach = (services: readonly Case[], lists: readonly Case[]): readonly Case[] =>
+  services.flatMap((service) => lists.map((list) => caseWith([...service, ...list])));
+const ordinaryServices: readonly Case[] = [["source"], ["github"], ["source", "effects"]];
+
+/** A broker, a sender that does not repeat and the relay, each with each trouble. */
+export const troubleCases = {
+  usual: [...withEach(ordinaryServices, troubleLists), caseWith(["stripe", "peak"])],
+  all: [
+    ...withEach(ordinaryServices, [...troubleLists, ["few-time-out", "second-outage"]]),
+    ...withEach([["stripe"]], troubleLists.slice(1)),
+    ...withEach(
+      [
+        ["source", "replicas"],
+        ["github", "postgres-js"],
+      ],
+      troubleLists.slice(0, 3),
+    ),
+  ],
 };
 
 /** Returns the ordinary cases, further cases that together have the wanted pairs, and one for each refusal. */

@@ -13,6 +13,7 @@ import {
   names,
   pairs,
   pairsMetIn,
+  troubleCases,
   usualPairs,
   type Name,
 } from "./cases.ts";
@@ -45,10 +46,11 @@ test("a push plays the usual pairs, and each event with the defaults of a webhoo
       assert.ok(cases.map(nameOf).includes(nameOf(caseWith([way, event]))), `${way},${event}`);
 });
 
-test("the cases with a backlog cover no pair, and --all has those of a push", () => {
-  const all = backlogCases.all.map(nameOf);
-  assert.equal(coveredBy(backlogCases.all), 0);
-  for (const name of backlogCases.usual.map(nameOf)) assert.ok(all.includes(name), name);
+test("the cases with a backlog or a trouble cover no pair, and --all has those of a push", () => {
+  for (const { all, usual } of [backlogCases, troubleCases]) {
+    assert.equal(coveredBy(all), 0);
+    for (const name of usual.map(nameOf)) assert.ok(all.map(nameOf).includes(name), name);
+  }
 });
 
 test("a release plays the default in place of a feature that it lacks", () => {
@@ -106,7 +108,7 @@ test("a difference counts only if each play has it, and is grouped by its kind",
 });
 
 test("each known failure has a case in CI", () => {
-  const cases = casesOf(1);
+  const cases = [...casesOf(1), ...troubleCases.usual];
   const unplayed = knownFailures.filter(
     (known) => !cases.some((one) => known.with.every((name) => one.includes(name))),
   );

@@ -13,6 +13,7 @@ import {
   nameOf,
   names,
   pairs,
+  troubleCases,
   usualPairs,
   whyApart,
   type Case,
@@ -47,7 +48,7 @@ function addNames(text: string, earlier: readonly Case[] = []): readonly Case[] 
 
 const command = new Command("npm run pairs --")
   .description("Plays short cases that have pairs of features and events, and checks the promises in each.")
-  .option("--all", "also plays the pairs of two rare entries, and more backlogs")
+  .option("--all", "also plays the pairs of two rare entries, and more backlogs and troubles")
   .option("--seed <number>", "chooses other cases for the same pairs", whole, 1)
   .option(
     "--only <names>",
@@ -73,6 +74,7 @@ const cases =
   [
     ...casesOf(options.seed, options.all ? pairs.possible : usualPairs),
     ...(options.all ? backlogCases.all : backlogCases.usual),
+    ...(options.all ? troubleCases.all : troubleCases.usual),
   ].filter(isChosen);
 if (cases.length === 0)
   command.error("No case of this seed has these entries. To make such a case, use --case.");
@@ -149,7 +151,11 @@ try {
     stages.push(await openStage(release, server.url, directory, options.against ? 1 : 2));
   // These wait the longest, and would leave the machine idle at the end.
   const isLong = (one: Case): number =>
-    Number(one.some((name) => ["silent-database", "slow", "service-down", "backlog"].includes(name)));
+    Number(
+      one.some((name) =>
+        ["silent-database", "slow", "service-down", "backlog", "few-time-out"].includes(name),
+      ),
+    );
   // A joined client changes how its whole process calls handlers, so those cases come last.
   const rankOf = (one: Case): number => (one.includes("joined") ? -1 : isLong(one));
   const left = cases.toSorted((one, other) => rankOf(other) - rankOf(one));

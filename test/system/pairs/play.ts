@@ -4,8 +4,10 @@ import { entries, obstaclesOf, pairsMetIn, refusalOf } from "./cases.ts";
 import { catchUp } from "./catch-up.ts";
 import type { Event } from "./lists/entry.ts";
 import { events, type Chosen, type EventName } from "./lists/events.ts";
+import { troubles, type TroubleName } from "./lists/troubles.ts";
 import { exceptions } from "./oracle/exceptions.ts";
 import type { Failure } from "./oracle/promises.ts";
+import { playTroubles } from "./steady.ts";
 import type { Facts } from "./world/journal.ts";
 import { noteRows } from "./world/rows.ts";
 import {
@@ -94,6 +96,11 @@ async function course(world: World): Promise<void> {
     .filter((name): name is EventName => name in events)
     .map((name) => ({ name, ...(events[name] as Event) }));
   if (world.has("backlog")) return catchUp(world, chosen);
+  if (world.hasTroubles)
+    return playTroubles(
+      world,
+      world.job.names.filter((name): name is TroubleName => name in troubles),
+    );
   await fleet.deploy({});
   for (const event of chosen) await event.longAgo?.(world);
   await sendBefore(world);

@@ -28,7 +28,7 @@ export interface Way extends Feature {
 
 export const path = "/webhooks/orders";
 const secret = "whsec_a-test-secret";
-const principal = () => ({ tenant });
+const principal = ({ headers }: { headers: Headers }) => ({ tenant: headers.get("tenant") ?? tenant });
 const hmac = (text: string): string => createHmac("sha256", secret).update(text).digest("hex");
 const parts = { producer: "bank", idPath: "/letter/id", keyPath: "/letter/key" };
 const format = formats.json({ ...parts, typePath: "/type" });
@@ -51,7 +51,11 @@ function posting(
     delivery.request = new Request(`http://127.0.0.1${path}`, {
       method: "POST",
       body,
-      headers: { "content-type": "application/json", ...headers(body, delivery) },
+      headers: {
+        "content-type": "application/json",
+        ...(delivery.letter.tenant && { tenant: delivery.letter.tenant }),
+        ...headers(body, delivery),
+      },
     });
     const response = await replica.fetch(delivery.request);
     const { ok, status } = response;
@@ -73,7 +77,7 @@ const ownVerify = (keepFailed: boolean | undefined): RouteDefinition["webhook"] 
 
 const messageOf = ({ letter, type }: Delivery) => ({
   producer: "bank",
-  tenant,
+  tenant: letter.tenant ?? tenant,
   id: letter.id,
   key: letter.key,
   type,

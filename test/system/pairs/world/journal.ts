@@ -12,6 +12,8 @@ export const types = ["paid", "updated", "shipped", "viewed"] as const;
 export interface Letter {
   readonly id: string;
   readonly key: string;
+  /** Missing for the usual tenant. */
+  readonly tenant?: string | undefined;
   readonly type: (typeof types)[number];
   /** Grows with each letter. */
   readonly version: number;

@@ -11,6 +11,7 @@ export class Line {
   readonly #server = createServer((client) => this.#accept(client));
   readonly #target: URL;
   #isSilent = false;
+  #isFrozen = false;
 
   constructor(target: string) {
     this.#target = new URL(target);
@@ -31,6 +32,12 @@ export class Line {
     this.cut();
   }
 
+  /** Nothing passes, and no connection ends. */
+  setFrozen(isFrozen: boolean): void {
+    this.#isFrozen = isFrozen;
+    for (const socket of this.#sockets) socket[isFrozen ? "cork" : "uncork"]();
+  }
+
   cut(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
@@ -45,6 +52,7 @@ export class Line {
     const server = this.#isSilent ? undefined : connect(Number(this.#target.port), this.#target.hostname);
     for (const socket of server ? [client, server] : [client]) {
       this.#sockets.add(socket.setNoDelay());
+      if (this.#isFrozen) socket.cork();
       socket.on("error", () => undefined);
       socket.on("close", () => {
         this.#sockets.delete(socket);

@@ -1,5 +1,6 @@
 // The consumer of a case, as its team would declare it.
 import { setTimeout as sleep } from "node:timers/promises";
+import type pg from "pg";
 import {
   byType,
   defineConsumer,
@@ -50,7 +51,10 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
     journal.note(`log: ${line.slice(0, 300)}`);
   };
   let client: JoinedClient | undefined;
+  let pool: Partial<pg.Pool> | undefined;
   async function handler(message: Message, context: Context): Promise<unknown> {
+    if (world.hasTroubles && !world.has("effects"))
+      await world.services.call(letterIn(message), () => pool?.query?.("select 1"));
     // The recipe of docs/operations/adopting.md.
     const old = isRenamed ? await world.operator.formerInbox() : undefined;
     const claim = await old?.processInTransaction(context.tx, message, () => undefined);
@@ -77,7 +81,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
     ...(world.has("rekey") && { payloadKeys: changingKeys(world) }),
     name,
     ...(isRenamed && { formerConsumer: firstRelease.name, outbox: { producer: firstRelease.name } }),
-    pool: (url: string) => world.driver.pool(url, world.has("small-pool") ? 3 : 10),
+    pool: (url: string) => (pool = world.driver.pool(url, world.has("small-pool") ? 3 : 10) as pg.Pool),
     ...(world.has("joined") && { orm: async (pool: unknown) => (client = await joinedOn(pool)) }),
     logger: {
       debug: (...parts) => void journal.log.push(JSON.stringify(parts)),
@@ -158,6 +162,7 @@ async function receive(world: World, effect: Effect) {
   const { journal } = world;
   if (trait === "refund" && !takesRefunds(world))
     world.oracle.fail("an ignored letter leaves no work", `the effect of ${id} was sent`);
+  if (world.hasTroubles) await world.services.call(letter);
   const isDestinationDown = world.failuresDue-- > 0 || world.isDestinationDown;
   const gate = world.gates.destination;
   if (gate) await (isDestinationDown ? sleep(callMs) : gate.pass());

@@ -2,6 +2,7 @@ import type { Case, Name } from "../cases.ts";
 import type { Feature } from "../lists/entry.ts";
 import { features, type Driver, type Host } from "../lists/features.ts";
 import type { Handler } from "../lists/handlers.ts";
+import { troubles } from "../lists/troubles.ts";
 import type { Way } from "../lists/ways.ts";
 import { Oracle } from "../oracle/oracle.ts";
 import { Database, schemasOf } from "./database.ts";
@@ -10,6 +11,7 @@ import type { Gate } from "./gate.ts";
 import { Journal } from "./journal.ts";
 import { Operator } from "./operator.ts";
 import { firstRelease, type Release } from "./service.ts";
+import { Services } from "./services.ts";
 
 /** One case with one build of the product. */
 export interface Job {
@@ -44,6 +46,8 @@ export class World {
   readonly inFlight = new Set<Promise<unknown>>();
   /** Only a case with `backlog` has a gate. */
   readonly gates: { handler?: Gate; destination?: Gate } = {};
+  /** Only a case with a trouble makes them fail. */
+  readonly services = new Services();
   release: Release = firstRelease;
   /** The ids of the payload keys that exist, the current one first. Only the event `rekey` uses them. */
   keyIds: readonly string[] = ["k1"];
@@ -74,6 +78,10 @@ export class World {
 
   get isHttp(): boolean {
     return this.way.route?.webhook !== undefined;
+  }
+
+  get hasTroubles(): boolean {
+    return this.job.names.some((name) => name in troubles);
   }
 
   /** Whether letters are stored, and nothing applies them. */
