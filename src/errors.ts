@@ -44,6 +44,8 @@ const retryable = {
   "not-caught-up": "The consumer cannot be retired yet: its successor has not applied all of its messages.",
   "decoder-unavailable":
     "A decoder could not reach its schema registry. The message waits, and uses up no attempt.",
+  "handler-missing":
+    "Another release has stored the message for a handler, and this one ignores its type. The message waits, and uses up no attempt.",
   "provider-missing":
     "A function of yours called the result of injected(…), which only a route or byType can do. The message waits, and uses up no attempt.",
   "source-failed": "The source ended with an error. The cause says which.",

@@ -10,6 +10,7 @@ export interface Event {
   readonly key: string;
   /** Whether it calls the service that can hang. */
   readonly isRisky: boolean;
+  readonly tenant?: string;
 }
 
 /** What the handler or the destination does. The benchmark changes it while a replica runs. */
@@ -19,6 +20,8 @@ export interface Behavior {
   readonly computeMs: number;
   /** With `hangs`, only the risky events fail. With `error` and `refused`, all events fail at once. */
   readonly fault: "none" | "error" | "refused" | "hangs";
+  /** The tenants whose own service refuses connections. */
+  readonly tenantsDown?: readonly string[];
 }
 
 /** The options of the measured service that differ between rows. */
@@ -27,6 +30,8 @@ export interface Tuning {
   readonly transactions?: "own" | "shared";
   /** Whether the destination takes batches. */
   readonly batches?: boolean;
+  /** Whether webhooks name their tenant in a header. */
+  readonly hasTenants?: boolean;
   /** Whether the replica waits for the request `start`. */
   readonly startsLater?: boolean;
 }

@@ -13,11 +13,12 @@ import { peak, processorPeak } from "./rows/peak.ts";
 import { measureQuick, quickCases, quickTitle } from "./rows/quick.ts";
 import { retries } from "./rows/retries.ts";
 import type { Row } from "./rows/row.ts";
+import { tenants } from "./rows/tenants.ts";
 import { timeouts } from "./rows/timeouts.ts";
 import { runCells, type Cell } from "./run-cells.ts";
 import type { Plan, Side } from "./start-service.ts";
 
-const rows = { drain, timeouts, peak, "processor-peak": processorPeak, retries };
+const rows = { drain, timeouts, peak, "processor-peak": processorPeak, retries, tenants };
 
 /** Returns a plan for each side. */
 type PlansFor = (way: Way, replicas: number) => Plan[];

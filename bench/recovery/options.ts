@@ -3,7 +3,7 @@ import { countOf } from "../turns/main.ts";
 import type { Way } from "./job.ts";
 import type { Sizes } from "./rows/row.ts";
 
-const rowNames = ["drain", "timeouts", "peak", "processor-peak", "retries", "quick"] as const;
+const rowNames = ["drain", "timeouts", "peak", "processor-peak", "retries", "tenants", "quick"] as const;
 const ways: readonly Way[] = ["kafka", "rabbitmq", "webhooks", "relay", "pg-boss", "accept"];
 
 export interface Options {

@@ -62,6 +62,8 @@ export interface Item extends Claim {
   readonly redelivered: boolean;
   /** Whether no handler takes it. `undefined`: `ignoring` has not been asked yet. */
   ignoring: boolean | InboxError | undefined;
+  /** Whether its route's `byType` has a handler for its type. `ignoring` finds that out. */
+  hasHandler: boolean;
   /** The copy that a failed delivery has left in the waiting queue, if the last claim has taken its place. */
   copy: HeldCopy | undefined;
   /** How often another transaction was in the way. */
@@ -120,6 +122,7 @@ export function createItem(message: Message, claim: Claim, origin: ItemOrigin): 
     line: request?.line?.signal === origin.limit?.signal ? request?.line : undefined,
     redelivered: origin.delivery?.redelivered ?? origin.suspect ?? false,
     ignoring: undefined,
+    hasHandler: false,
     copy: undefined,
     conflicts: 0,
     keyMisses: 0,

@@ -27,5 +27,10 @@ function keptIgnored(item: Item): StoredMessage {
 
 function kept(item: Item): StoredMessage {
   const message = storedMessage(item);
-  return { ...message, digest: idDigestOf(item), headers: withoutCredentials(message.headers) };
+  return {
+    ...message,
+    digest: idDigestOf(item),
+    isForHandler: undefined,
+    headers: withoutCredentials(message.headers),
+  };
 }

@@ -126,8 +126,9 @@ export interface FormatNotes {
   readonly sentInOrder?: boolean | undefined;
   /** How often its sender has delivered it, if that sender gives up after a number of deliveries. `unknown`: the sender may do so. */
   readonly deliveries?: number | "unknown" | undefined;
-  /** Set if it comes from the waiting queue, with the name under which it has waited. */
-  readonly taken?: { readonly source: string | undefined } | undefined;
+  /** Set if it comes from the waiting queue, with the name under which it has waited. See `Body.isForHandler`. */
+  readonly taken?:
+    { readonly source: string | undefined; readonly isForHandler?: boolean | undefined } | undefined;
   /** Set if it comes from the history. */
   readonly history?: HistoryNotes | undefined;
   /** Set if it came by HTTP. Read it with `requestStateOf`. */

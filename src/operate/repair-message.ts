@@ -150,8 +150,9 @@ export async function repairOf(
   const identity = { tenant, producer, id };
   const digest = identityDigest(queueOf(entry)!, identity);
   const fingerprint = message.fingerprint(fingerprintMode);
-  const { origin, topic } = bodyOf(entry);
-  return { identity, digest, key, type, headers, payload, fingerprint, origin, topic, time };
+  const { origin, topic, isForHandler: wasForHandler } = bodyOf(entry);
+  const isForHandler = type === entry.type && wasForHandler;
+  return { identity, digest, key, type, headers, payload, fingerprint, origin, topic, time, isForHandler };
 }
 
 /** A route finds no id and no key in broken JSON. Its refusal would send the operator the wrong way. */

@@ -7,9 +7,11 @@ interface Tried {
   /** 0 if it was applied. */
   failures: number;
   at: number;
-  /** Whether it had failed before this process first tried it. */
-  readonly isRetry?: boolean;
+  readonly arrival?: Arrival;
 }
+
+/** `retry`: it had failed before this process first tried it. `stored`: any process could have taken it from the waiting queue. */
+export type Arrival = "new" | "stored" | "retry";
 
 const maxMessages = 100;
 const maxAgeMs = 600_000;
@@ -18,6 +20,8 @@ const hinderedMs = 10_000;
 const outageMs = 10_000;
 // One message that fails once says nothing about the consumer.
 const minFailures = 3;
+// A process that still fails on stored messages takes the next ones within this time.
+const storedMs = 5_000;
 // The database has the time of this process's own last success too, but a little later.
 const ownSuccessMs = 1_000;
 
@@ -26,6 +30,7 @@ const ownSuccessMs = 1_000;
  * ten minutes, was applied. Duplicates and waiting messages do not count, because they say nothing about the handler.
  *
  * A standby gets only the retries of bad messages. So if other processes apply messages, three new messages must have failed here.
+ * Stored ones count as new only while the failures go on.
  */
 export class RecentOutcomes {
   readonly #now: () => number;
@@ -73,10 +78,10 @@ export class RecentOutcomes {
    * Called when a message failed or went to quarantine. `undefined`: it has no id, or the id belongs to another message.
    * Returns true if the consumer begins to fail.
    */
-  failed(message: Identity | undefined, error: Error, isRetry = false): boolean {
+  failed(message: Identity | undefined, error: Error, arrival: Arrival = "new"): boolean {
     this.#lastError = error;
     this.#failedAt = this.#now();
-    this.#add(message, 1, isRetry);
+    this.#add(message, 1, arrival);
     if (this.#begun || !this.#isFailing(0.1)) return false;
     this.#begun = true;
     return true;
@@ -103,7 +108,7 @@ export class RecentOutcomes {
     return this.#now() - this.#hinderedAt < hinderedMs;
   }
 
-  #add(message: Identity | undefined, failures: 0 | 1, isRetry = false): void {
+  #add(message: Identity | undefined, failures: 0 | 1, arrival: Arrival = "new"): void {
     // Usually nothing has failed lately, and no id is needed.
     if (this.#lastError === undefined) {
       this.#recent.push({ identity: undefined, failures, at: this.#now() });
@@ -115,12 +120,12 @@ export class RecentOutcomes {
     const identity = message && JSON.stringify([message.tenant, message.producer, message.id]);
     const known = identity === undefined ? undefined : this.#recent.find((one) => one.identity === identity);
     if (known === undefined) {
-      if (failures > 0 && !isRetry) this.#suspectSince = this.#now();
+      if (failures > 0 && arrival !== "retry") this.#suspectSince = this.#now();
       this.#recent.push({
         identity: failures === 0 ? undefined : identity,
         failures,
         at: this.#now(),
-        isRetry,
+        arrival,
       });
       if (this.#recent.length > maxMessages && this.#recent.shift()!.failures > 0) this.#forgetError();
       return;
@@ -144,7 +149,9 @@ export class RecentOutcomes {
   }
 
   #failsOnNew(): boolean {
-    return this.#recent.filter(({ failures, isRetry }) => failures > 0 && !isRetry).length >= minFailures;
+    const goesOn = this.#now() - this.#suspectSince < storedMs;
+    const isNew = ({ arrival }: Tried): boolean => arrival === "new" || (goesOn && arrival === "stored");
+    return this.#recent.filter((one) => one.failures > 0 && isNew(one)).length >= minFailures;
   }
 
   /** Whether messages fail in this process, and at most this part of them was applied. */

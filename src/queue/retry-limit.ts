@@ -4,7 +4,7 @@ import type { TakenMessage } from "../store/queue/take.ts";
 /** What the limit knows of a message that a worker has taken. */
 export type Retry = Pick<
   TakenMessage,
-  "position" | "digest" | "type" | "lastCode" | "attempts" | "deferrals"
+  "position" | "digest" | "tenant" | "type" | "lastCode" | "attempts" | "deferrals"
 >;
 
 /** How a retry has ended. `outside`: it has failed without using an attempt. `own`: it has used one. */
@@ -28,22 +28,37 @@ interface PutBack {
   readonly dueAt: number;
 }
 
-/** The retries of messages with one type and one kind of failure. They probably fail or succeed together. */
-interface Group {
-  readonly code: string;
-  /** How many may be in hand, besides probes. */
+interface Room {
+  /** How many retries may be in hand, besides probes. */
   room: number;
   inHand: number;
-  /** Those that were put back, by position, the one that has waited longest first. */
+}
+
+/** One tenant's part of a group. */
+interface Share extends Room {
+  /** The retries that were put back, by position, the one that has waited longest first. */
   readonly putBack: Map<string, PutBack>;
-  /** Whether the next probe is that one. It takes turns with the one that has failed least often. */
-  probesOldest: boolean;
+  /** How many probes it was given since its last success. */
+  probes: number;
+  appliedAt: number;
+}
+
+/** The retries of messages with one type and one kind of failure. They may all call one service, or each tenant its own. */
+interface Group extends Room {
+  readonly code: string;
+  readonly shares: Map<string, Share>;
+  /** The shares with retries that were put back. The one whose turn it is comes first. */
+  readonly waiting: Set<Share>;
+  probes: number;
 }
 
 /** A group with this much room has no limit. */
 const unlimited = 1_024;
 const mostGroups = 1_000;
 const mostCauses = 10_000;
+const mostShares = 10_000;
+/** For so long after a success, a tenant goes by its own room alone. */
+const provenMs = 5_000;
 /** The part of the lanes that probes may use. */
 const probeShare = 1 / 4;
 /** A failure that uses an attempt cannot repeat for long, so it is limited only if it takes this long. */
@@ -53,13 +68,18 @@ export const probeEveryMs = 333;
 /** The longest time for which a retry is put back. It does not depend on this process to be tried again. */
 export const putBackMs = 60_000;
 
+/** The newest or the oldest of the retries that have failed least often, or the one that has waited longest. */
+type Choice = "newest" | "oldest" | "longest wait";
+const usualTurns: readonly Choice[] = ["longest wait", "newest"];
+const withFirstRetries: readonly Choice[] = ["oldest", "newest", "oldest", "longest wait"];
+
 /** These have not failed. */
 const notFailures: readonly unknown[] = [undefined, "handler-deferred", "payload-key-missing"];
 
 /**
- * Gives retries that keep failing a limited part of a worker's lanes, or of a relay's calls. Each failure halves the room of its group, and each success doubles
- * it. A group without room only gets probes, which all groups share. The other retries go back to the queue, until there is room.
- * It does no I/O.
+ * Gives retries that keep failing a limited part of a worker's lanes, or of a relay's calls. Each failure halves the room of its group and of
+ * its tenant, and each success doubles it. Without room there are only probes, for which groups and tenants take turns. The other retries go back
+ * to the queue, until there is room. It does no I/O.
  */
 export class RetryLimit {
   readonly #lanes: number;
@@ -67,7 +87,10 @@ export class RetryLimit {
   /** The group whose turn it is to probe comes first. */
   readonly #groups = new Map<string, Group>();
   /** The retries in hand, by position. */
-  readonly #admitted = new Map<string, { readonly group: Group; readonly isProbe: boolean }>();
+  readonly #admitted = new Map<
+    string,
+    { readonly group: Group; readonly share: Share; readonly isProbe: boolean }
+  >();
   /** The positions that were recalled as probes. */
   readonly #chosen = new Set<string>();
   /** What the last failure in this process was, by digest. */
@@ -83,7 +106,7 @@ export class RetryLimit {
   /** Whether retries wait for a recall: any, or those whose last failure had this code. */
   holdsBack(code?: string): boolean {
     for (const group of this.#groups.values())
-      if (group.putBack.size > 0 && (code === undefined || code === group.code)) return true;
+      if (group.waiting.size > 0 && (code === undefined || code === group.code)) return true;
     return false;
   }
 
@@ -92,27 +115,25 @@ export class RetryLimit {
     const { position } = retry;
     if (notFailures.includes(retry.lastCode) || this.#admitted.has(position)) return true;
     const group = this.#groupOf(retry);
+    const share = shareOf(group, retry.tenant);
     const isChosen = this.#chosen.delete(position);
-    if (group.room >= unlimited || group.inHand < group.room) {
-      group.putBack.delete(position);
-      group.inHand++;
-      this.#admitted.set(position, { group, isProbe: false });
-      return true;
-    }
+    const isProbe = this.#roomOf(share, freeIn(group)) === 0;
     // A large group always has a retry that is just due. It must not take the probes of the others.
-    if (this.#mayProbe() && (isChosen || !this.holdsBack())) {
-      group.putBack.delete(position);
-      this.#probes++;
-      if (retry.deferrals > 0) this.#nextProbeAt = this.#now() + probeEveryMs;
-      this.#admitted.set(position, { group, isProbe: true });
-      return true;
+    if (isProbe && !(this.#mayProbe() && (isChosen || !this.holdsBack()))) {
+      // One that was put back before keeps its turn.
+      share.putBack.set(position, {
+        failures: retry.attempts + retry.deferrals,
+        dueAt: this.#now() + putBackMs,
+      });
+      group.waiting.add(share);
+      return false;
     }
-    // One that was put back before keeps its turn.
-    group.putBack.set(position, {
-      failures: retry.attempts + retry.deferrals,
-      dueAt: this.#now() + putBackMs,
-    });
-    return false;
+    if (share.putBack.delete(position) && share.putBack.size === 0) group.waiting.delete(share);
+    if (isProbe) this.#probes++;
+    else for (const one of [group, share]) one.inHand++;
+    if (isProbe && retry.deferrals > 0) this.#nextProbeAt = this.#now() + probeEveryMs;
+    this.#admitted.set(position, { group, share, isProbe });
+    return true;
   }
 
   /** Notes why a message has failed, such as an error's code. A single reset connection then does not wait behind a host that hangs. */
@@ -122,23 +143,30 @@ export class RetryLimit {
   }
 
   /** A message has run. Call it before `release`. */
-  ran(position: string, { end, tookMs, wasInTheWay }: RetryRun): void {
-    const group = this.#admitted.get(position)?.group;
-    if (group === undefined) return;
-    if (end === "applied") group.room = Math.min(unlimited, 2 * group.room + 1);
-    else if (tookMs >= slowMs) group.room = Math.floor(Math.min(group.room, this.#lanes) / 2);
-    else if (end === "outside") group.room = Math.floor(group.room / 2);
-    else group.room = Math.min(unlimited, group.room + 1);
+  ran(position: string, run: RetryRun): void {
+    const admitted = this.#admitted.get(position);
+    if (admitted === undefined) return;
+    const { group, share } = admitted;
+    const isProven = this.#isProven(share);
+    share.room = this.#roomAfter(share, run);
+    if (run.end === "applied") {
+      // A tenant's first success may mean that a common service is back. Its later ones say nothing about the others.
+      const othersWait = group.waiting.size > Number(group.waiting.has(share));
+      if (!isProven || !othersWait) group.room = this.#roomAfter(group, run);
+      Object.assign(share, { appliedAt: this.#now(), probes: 0 });
+      return;
+    }
+    group.room = this.#roomAfter(group, run);
+    if (!isProven) share.room = Math.min(share.room, group.room);
     // With few lanes, or with lanes that are needed, even the probes are too many.
-    if (end !== "applied" && wasInTheWay)
-      this.#nextProbeAt = Math.max(this.#nextProbeAt, this.#now() + tookMs);
+    if (run.wasInTheWay) this.#nextProbeAt = Math.max(this.#nextProbeAt, this.#now() + run.tookMs);
   }
 
   release(position: string): void {
     const admitted = this.#admitted.get(position);
     this.#admitted.delete(position);
     if (admitted?.isProbe === true) this.#probes--;
-    else if (admitted !== undefined) admitted.group.inHand--;
+    else if (admitted !== undefined) for (const one of [admitted.group, admitted.share]) one.inHand--;
   }
 
   /** Returns the retries for which there is room now, and forgets them. */
@@ -146,19 +174,37 @@ export class RetryLimit {
     const recalls: Recall[] = [];
     let mayProbe = this.#mayProbe();
     for (const [name, group] of [...this.#groups]) {
-      const room = Math.max(0, group.room - group.inHand);
-      const positions = room > 0 || mayProbe ? this.#choose(group, room) : [];
-      if (positions.length === 0) continue;
-      recalls.push({ code: group.code, positions });
-      if (room > 0) continue;
-      mayProbe = false;
-      // Other workers may have taken those that were chosen before.
-      if (this.#chosen.size >= mostGroups) this.#chosen.clear();
-      this.#chosen.add(positions[0]!);
-      this.#groups.delete(name);
-      this.#groups.set(name, group);
+      if (group.waiting.size === 0) continue;
+      const { positions, stopped } = this.#fill(group);
+      const probe = mayProbe && stopped.length > 0 ? this.#chooseProbe(group, stopped) : undefined;
+      if (probe !== undefined) {
+        mayProbe = false;
+        positions.push(probe);
+        // Other workers may have taken those that were chosen before.
+        if (this.#chosen.size >= mostGroups) this.#chosen.clear();
+        this.#chosen.add(probe);
+        this.#groups.delete(name);
+        this.#groups.set(name, group);
+      }
+      if (positions.length > 0) recalls.push({ code: group.code, positions });
     }
     return recalls;
+  }
+
+  #roomAfter({ room }: Room, { end, tookMs }: RetryRun): number {
+    if (end === "applied") return Math.min(unlimited, 2 * room + 1);
+    if (tookMs >= slowMs) return Math.floor(Math.min(room, this.#lanes) / 2);
+    return end === "outside" ? Math.floor(room / 2) : Math.min(unlimited, room + 1);
+  }
+
+  #isProven({ appliedAt }: Share): boolean {
+    return this.#now() - appliedAt < provenMs;
+  }
+
+  /** How many more retries a tenant may have in hand, if its group has room for `free`. Without room of its own, it may use one of those. */
+  #roomOf(share: Share, free: number): number {
+    if (this.#isProven(share)) return freeIn(share);
+    return Math.min(free, share.room === 0 && share.inHand === 0 ? 1 : freeIn(share));
   }
 
   #mayProbe(): boolean {
@@ -166,19 +212,47 @@ export class RetryLimit {
     return this.#probes < most && this.#now() >= this.#nextProbeAt;
   }
 
-  /** Takes out as many retries as there is room for, or one for a probe. Of those that have failed equally often, the newest go first. */
-  #choose(group: Group, room: number): readonly string[] {
-    const { putBack } = group;
+  /** Takes out as many retries as there is room for. The tenants divide the room of their group. `stopped`: those without any. */
+  #fill(group: Group): { readonly positions: string[]; readonly stopped: readonly Share[] } {
+    const positions: string[] = [];
+    const stopped: Share[] = [];
+    let free = Math.min(unlimited, freeIn(group));
+    const each = Math.ceil(free / group.waiting.size);
+    for (const share of [...group.waiting]) {
+      const room = Math.min(unlimited, this.#roomOf(share, Math.min(each, free)));
+      if (room === 0) stopped.push(share);
+      const chosen = room > 0 ? this.#takeOut(group, share, room, "newest") : [];
+      free = Math.max(0, free - chosen.length);
+      positions.push(...chosen);
+    }
+    return { positions, stopped };
+  }
+
+  /** Every other probe goes to the tenant that has had the fewest, so a short outage does not wait for a round of all long ones. */
+  #chooseProbe(group: Group, stopped: readonly Share[]): string | undefined {
+    const share =
+      group.probes++ % 2 === 0 ? stopped[0]! : stopped.reduce((a, b) => (b.probes < a.probes ? b : a));
+    const turns = [...share.putBack.values()].some(({ failures }) => failures <= 1)
+      ? withFirstRetries
+      : usualTurns;
+    return this.#takeOut(group, share, 1, turns[share.probes++ % turns.length]!)[0];
+  }
+
+  /** Forgets some retries of a tenant, and sends it to the end of the line. */
+  #takeOut(group: Group, share: Share, count: number, choice: Choice): readonly string[] {
+    const { putBack } = share;
     const now = this.#now();
     for (const [position, { dueAt }] of putBack) if (dueAt <= now) putBack.delete(position);
     const waiting = [...putBack];
-    if (waiting.length === 0) return [];
-    const isOldest = room === 0 && group.probesOldest;
-    if (room === 0) group.probesOldest = !isOldest;
-    if (!isOldest)
-      waiting.sort(([a, one], [b, other]) => one.failures - other.failures || Number(b) - Number(a));
-    const positions = waiting.slice(0, Math.max(1, room)).map(([position]) => position);
+    const order = choice === "newest" ? -1 : 1;
+    if (choice !== "longest wait")
+      waiting.sort(
+        ([a, one], [b, other]) => one.failures - other.failures || order * (Number(a) - Number(b)),
+      );
+    const positions = waiting.slice(0, count).map(([position]) => position);
     for (const position of positions) putBack.delete(position);
+    group.waiting.delete(share);
+    if (putBack.size > 0) group.waiting.add(share);
     return positions;
   }
 
@@ -187,10 +261,22 @@ export class RetryLimit {
     let group = this.#groups.get(name);
     if (group !== undefined) return group;
     if (this.#groups.size >= mostGroups) this.#groups.clear();
-    group = { code: lastCode!, room: unlimited, inHand: 0, putBack: new Map(), probesOldest: true };
+    group = { code: lastCode!, room: unlimited, inHand: 0, shares: new Map(), waiting: new Set(), probes: 0 };
     this.#groups.set(name, group);
     return group;
   }
+}
+
+const freeIn = ({ room, inHand }: Room): number =>
+  room >= unlimited ? Infinity : Math.max(0, room - inHand);
+
+function shareOf({ shares }: Group, tenant: string): Share {
+  let share = shares.get(tenant);
+  if (share !== undefined) return share;
+  if (shares.size >= mostShares) shares.clear();
+  share = { room: unlimited, inHand: 0, putBack: new Map(), probes: 0, appliedAt: -Infinity };
+  shares.set(tenant, share);
+  return share;
 }
 
 /** Names the cause of an error for `RetryLimit.failed`, without its text, which may differ for each message. */

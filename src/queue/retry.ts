@@ -11,12 +11,12 @@ export interface RetryOptions {
   readonly maxDelayMs?: number | undefined;
   /**
    * The number of failed attempts after which a message goes to quarantine. Default 5. If you leave it out, a webhook that a receiver has
-   * stored is retried for three days, as its sender would have done. If you state it, each timeout of an HTTP call uses an attempt.
+   * stored is retried for three days, as its sender would have done. If you state it, each HTTP call that times out or gets 429 uses an attempt.
    */
   readonly maxAttempts?: number | undefined;
   /**
    * How long after its first failed attempt a message may still be tried again, in milliseconds. The next
-   * failure sends it to quarantine. Default: no limit. If you state it, each timeout of an HTTP call uses an attempt.
+   * failure sends it to quarantine. Default: no limit. It also ends the retries of HTTP calls that time out.
    */
   readonly maxElapsedMs?: number | undefined;
   /**
@@ -40,8 +40,8 @@ export interface RetryPolicies {
   readonly counted: RetryPolicy;
   readonly uncounted: RetryPolicy;
   readonly maxOutageMs: number;
-  /** Whether the program has stated `maxAttempts` or `maxElapsedMs`. */
-  readonly hasStatedLimit: boolean;
+  /** Whether the program has stated `maxAttempts`. */
+  readonly hasStatedAttempts: boolean;
   /** How long a stored webhook is retried, although it has used up its attempts. */
   readonly webhookPatienceMs: number;
   /** The same for the copy of a webhook. `maxAttempts` counts its sender's deliveries, which may still come. */
@@ -83,7 +83,7 @@ export function retryPolicies(options: RetryOptions, limits: RetryLimits): Retry
   const usualOutageMs = options.maxAttempts === 1 ? 0 : dayMs;
   return {
     maxOutageMs: wholeNumber("retry.maxOutageMs", options.maxOutageMs, usualOutageMs, 0, 3_650 * dayMs),
-    hasStatedLimit: options.maxAttempts !== undefined || maxElapsedMs !== undefined,
+    hasStatedAttempts: options.maxAttempts !== undefined,
     webhookPatienceMs: options.maxAttempts === undefined ? (maxElapsedMs ?? 3 * dayMs) : 0,
     copyPatienceMs: maxElapsedMs ?? 3 * dayMs,
     counted: {

@@ -77,14 +77,17 @@ export function destinationSettings(
     concurrency: wholeNumber("concurrency", concurrency, batches ? 2 : 16, 1, 1_000),
     maxBatch: wholeNumber("maxBatch", maxBatch, 500, 1, 10_000),
     timeoutMs: wholeNumber("timeoutMs", timeoutMs, defaultTimeoutMs, 1, dayMs),
-    retry: retryPolicies(
-      { ...retry, maxAttempts: retry.maxAttempts ?? 20 },
-      {
-        jitter: 0.5,
-        maxUncountedFailures: Infinity,
-        maxUncountedDelayMs: Math.min(retry.maxDelayMs ?? longestForDestinationMs, longestForDestinationMs),
-      },
-    ),
+    retry: {
+      ...retryPolicies(
+        { ...retry, maxAttempts: retry.maxAttempts ?? 20 },
+        {
+          jitter: 0.5,
+          maxUncountedFailures: Infinity,
+          maxUncountedDelayMs: Math.min(retry.maxDelayMs ?? longestForDestinationMs, longestForDestinationMs),
+        },
+      ),
+      hasStatedAttempts: retry.maxAttempts !== undefined,
+    },
     afterRefusal,
     rate: rateLimit === undefined ? undefined : checkRateLimit(rateLimit),
   };

@@ -129,10 +129,17 @@ export class EffectsInHand {
     toChannel("transactional-inbox:relay:answered", { destination, effect: taken, answer: kindOf(answer) });
     publish("relay-answered", { destination, id: taken.id, answer: kindOf(answer) });
     // The memory keeps it for a while, so it has no payload.
-    const tried = { digest: taken.digest, attempts: taken.attempts, deferrals: taken.deferrals };
+    const tried = {
+      digest: taken.digest,
+      tenant: taken.tenant,
+      attempts: taken.attempts,
+      deferrals: taken.deferrals,
+    };
     if (isAgain(answer)) {
       const fail = (): Consequence => pause.failed(tried, answer, { startedAt, now });
-      const { counts, pausedForMs } = fail();
+      const isSpared = !settings.retry.hasStatedAttempts && pause.isOutage(tried, answer, now);
+      const { counts: isBlamed, pausedForMs } = fail();
+      const counts = isBlamed && !isSpared;
       memory.failed(recipient, answer.pauseMs !== undefined, fail);
       this.conclude(taken, verdictOf(taken, { answer, tookMs, counts }, settings), answer.error);
       if (pausedForMs !== undefined) record.paused(pausedForMs, answer.error, recipient?.name);

@@ -1,5 +1,8 @@
+import { causes, hasCode } from "../errors.ts";
 import type { Learner, Lesson } from "../queue/breaker-memory.ts";
 import { Breaker, type BreakerState, type Recalled } from "../queue/breaker.ts";
+import { isRateLimited } from "../queue/rate-limited.ts";
+import { RecentTimeouts, type TimeoutTimes } from "../queue/recent-timeouts.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { delayAfter, type Delays } from "../util/back-off.ts";
 import type { Again } from "./answer.ts";
@@ -9,8 +12,13 @@ export const firstPauseMs = 1_000;
 /** How long new effects wait at most between two rounds of probes, while the effects themselves may be at fault. */
 const longestBetweenRoundsMs = 3_000;
 
+/** The failures of so many tenants pause no destination, if it has accepted an effect of another one within `provenMs`. */
+const fewTenants = 3;
+const provenMs = 300_000;
+
 /** What a pause needs to know about an effect. */
-export type Tried = Pick<TakenMessage, "digest" | "attempts" | "deferrals">;
+export type Tried = Pick<TakenMessage, "digest" | "attempts" | "deferrals"> &
+  Partial<Pick<TakenMessage, "tenant">>;
 
 /** Whether an effect has not failed yet. */
 export const isFresh = ({ attempts, deferrals }: Tried): boolean => attempts + deferrals === 0;
@@ -34,6 +42,7 @@ interface PauseLesson extends Lesson {
   readonly beganAt?: number | undefined;
   readonly until: { readonly fresh: number; readonly failed: number; readonly asked?: number | undefined };
   readonly pauses: number;
+  readonly timeouts?: TimeoutTimes | undefined;
   readonly tenant?: string | undefined;
   readonly round: { readonly size: number; readonly failed: number };
 }
@@ -49,6 +58,10 @@ export class Pause implements Learner {
   /** For a recipient: the tenant of its last effect. It is saved, so that the doctor can tell which effects wait for it. */
   tenant: string | undefined;
   readonly #breaker = new Breaker(Infinity);
+  readonly #timeouts = new RecentTimeouts();
+  /** Whose effect was accepted last, and whose have failed since. */
+  #accepted: { readonly tenant: string | undefined; readonly at: number } | undefined;
+  readonly #failing = new Set<string | undefined>();
   readonly #pauseAfter: number;
   readonly #delays: Delays;
   /** `undefined` while there is no pause. */
@@ -92,7 +105,9 @@ export class Pause implements Learner {
   }
 
   /** The destination accepted or refused an effect. Returns true if that ends a pause. */
-  answered({ digest }: Tried, now: number): boolean {
+  answered({ digest, tenant }: Tried, now: number): boolean {
+    this.#accepted = { tenant, at: now };
+    if (this.#failing.size > 0) this.#failing.clear();
     this.#breaker.succeeded(digest);
     // Such a call began before the destination asked for the pause.
     if (!this.isOn || now < this.#asked.until) return false;
@@ -111,15 +126,28 @@ export class Pause implements Learner {
       isKnownBad: taken.attempts > 0 && taken.deferrals === 0,
     });
     const { isOpen } = this.#breaker;
+    if (this.#failing.size <= fewTenants) this.#failing.add(taken.tenant);
     // Each success puts the blame on one failure at most. So a rate limit or a short outage exhausts no effect.
     const counts = !isOpen && (answer.fault === "effect" || (followsSuccess && !isFresh(taken)));
     if (answer.pauseMs !== undefined) return { counts, pausedForMs: this.#ask(now, answer.pauseMs) };
     // Calls that were running when the pause began say nothing new.
-    const pauses = this.#beganAt === undefined ? isNew && isOpen : startedAt >= this.#beganAt;
+    const pauses =
+      this.#beganAt === undefined
+        ? isNew && isOpen && !this.#isOfFewTenants(now)
+        : startedAt >= this.#beganAt;
     if (!pauses) return { counts, pausedForMs: undefined };
     // An effect that fails again may be bad itself, so it does not keep new ones waiting.
     if (!isFresh(taken)) return { counts, pausedForMs: this.#lengthen(now) };
     return { counts, pausedForMs: this.#freshFailed(now, answer) };
+  }
+
+  /** Notes a failure, and returns whether it is an outage even if other effects are accepted: 429, a refused connection, or several timeouts. */
+  isOutage({ digest }: Tried, { error, status, fault }: Again, now: number): boolean {
+    if (status === 429 || isRateLimited(error)) return true;
+    if (status !== undefined || fault === "effect") return false;
+    if ([...causes(error)].some((link) => hasCode(link, "ECONNREFUSED"))) return true;
+    this.#timeouts.note(digest, now);
+    return !this.#timeouts.isLone(digest, now);
   }
 
   pausedForMs(now: number): number {
@@ -134,21 +162,28 @@ export class Pause implements Learner {
       beganAt: this.#beganAt === undefined ? undefined : this.#beganAt - now,
       until: { fresh: fresh - now, failed: failed - now, asked },
       pauses: this.#pauses,
+      timeouts: this.#timeouts.times(now),
       round: this.#round,
       ...(this.tenant !== undefined && { tenant: this.tenant }),
     };
   }
 
-  learn({ breaker, beganAt, until, pauses, round }: PauseLesson, recalled: Recalled): void {
+  learn({ breaker, beganAt, until, pauses, round, timeouts }: PauseLesson, recalled: Recalled): void {
     const { savedAt, replaces, isPaused } = recalled;
     const end = (time: number | undefined): number => (isPaused && time !== undefined ? savedAt + time : 0);
     this.#breaker.learn(breaker, recalled);
     this.#asked.until = Math.max(this.#asked.until, end(until.asked));
+    this.#timeouts.learn(timeouts, savedAt);
     if (!replaces) return;
     this.#beganAt = beganAt === undefined ? undefined : savedAt + beganAt;
     this.#until = { fresh: end(until.fresh), failed: end(until.failed) };
     this.#pauses = pauses;
     this.#round = { ...round };
+  }
+
+  #isOfFewTenants(now: number): boolean {
+    const { tenant, at = -Infinity } = this.#accepted ?? {};
+    return now - at < provenMs && this.#failing.size <= fewTenants && !this.#failing.has(tenant);
   }
 
   #ask(now: number, pauseMs: number): number | undefined {

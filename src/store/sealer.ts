@@ -43,6 +43,8 @@ export interface Body {
   readonly origin?: string | undefined;
   /** The routing key or subject that a message was published with. */
   readonly topic?: string | undefined;
+  /** Whether the release that stored the message had a handler for its type. */
+  readonly isForHandler?: boolean | undefined;
   /** For a malformed delivery: what a format needs to read it again, as text. */
   readonly delivery?: string | undefined;
 }
@@ -225,15 +227,21 @@ export function createSealer(keys: PayloadKeys | undefined): Sealer {
 }
 
 /** Headers over the limit were cut when they were stored, so they are not JSON. */
-function headersIn(text: string): Pick<Body, "headers" | "origin" | "topic" | "delivery"> {
+function headersIn(text: string): Omit<Body, "payload"> {
   try {
     const {
       [originName]: origin,
       [topicName]: topic,
       [deliveryName]: delivery,
+      [handlerName]: handler,
       ...headers
     } = JSON.parse(text) as Record<string, string>;
-    const body = topic === undefined ? { headers, origin } : { headers, origin, topic };
+    const body = {
+      headers,
+      origin,
+      ...(topic !== undefined && { topic }),
+      ...(handler && { isForHandler: true }),
+    };
     return delivery === undefined ? body : { ...body, delivery };
   } catch {
     return { headers: { "cut headers": text } };
@@ -245,13 +253,27 @@ const originName = ":origin";
 const deliveryName = ":delivery";
 /** Releases before 0.9.0 give this one to handlers, which may forward it. So it has a name that every broker accepts. */
 const topicName = "inbox-origin-topic";
+/** The same holds for this one, before 0.11.0. */
+const handlerName = "inbox-has-handler";
 
 const withOwn = (headers: object, name: string, value: string | undefined): object =>
   value === undefined && !(name in headers) ? headers : { ...headers, [name]: value };
 
 /** The headers of a body before they are encrypted. JSON escapes NUL and lone surrogates, so they stay exact whatever they hold. */
-export const storedHeaders = ({ headers, origin, topic, delivery }: Omit<Body, "payload">): string =>
-  safeJson(withOwn(withOwn(withOwn(headers, originName, origin), topicName, topic), deliveryName, delivery));
+export function storedHeaders({
+  headers,
+  origin,
+  topic,
+  delivery,
+  isForHandler,
+}: Omit<Body, "payload">): string {
+  const all = withOwn(
+    withOwn(withOwn(headers, originName, origin), topicName, topic),
+    deliveryName,
+    delivery,
+  );
+  return safeJson(withOwn(all, handlerName, isForHandler === true ? "1" : undefined));
+}
 
 type Part = "payload" | "headers" | "text";
 

@@ -85,7 +85,7 @@ test("retries alone are not failing while other processes apply messages, but th
   const recent = new RecentOutcomes(() => now);
   recent.applied(message(0));
   now = 60_000;
-  for (let id = 1; id < 20; id++) recent.failed(message(id), error, true);
+  for (let id = 1; id < 20; id++) recent.failed(message(id), error, "retry");
   assert.equal(recent.lastApplied(59_900), false, "that was its own success");
   assert.equal(recent.lastApplied(5_000), true);
   assert.equal(recent.failing(), undefined);
@@ -115,4 +115,18 @@ test("a success from before the start of the process does not count", () => {
   for (let i = 0; i < 3; i++) recent.failed(message(1), error);
   recent.lastApplied(1_000);
   assert.equal(recent.failing(), error);
+});
+
+test("stored messages that failed here stop counting once other processes go on applying", () => {
+  let now = 60_000;
+  const recent = new RecentOutcomes(() => now);
+  for (const id of [1, 2, 3]) recent.failed(message(id), error, "stored");
+  now += 2_000;
+  recent.lastApplied(0);
+  assert.equal(recent.failing(), error);
+  now += 4_000;
+  assert.deepEqual(
+    [recent.dependsOnOthers(), recent.lastApplied(0), recent.failing()],
+    [true, true, undefined],
+  );
 });

@@ -5,6 +5,7 @@ import { probeEveryMs, putBackMs, RetryLimit } from "../../src/queue/retry-limit
 const retry = (position: number, type = "crm") => ({
   position: String(position),
   digest: `digest ${position}`,
+  tenant: "",
   type,
   lastCode: "handler-failed",
   attempts: 0,
@@ -121,4 +122,71 @@ test("a retry that is due by itself again is forgotten", () => {
   assert.ok(limit.holdsBack());
   clock.now += putBackMs;
   assert.deepEqual([recalled(), limit.holdsBack()], [[], false]);
+});
+
+/** Plays a worker with eight lanes in steps of 100 ms. Each tenant has so many retries, which fail at once while it is down. */
+function playTenants(backlogs: Record<string, number>) {
+  let now = 0;
+  const limit = new RetryLimit(8, () => now);
+  const waiting = new Map<string, ReturnType<typeof retry> & { dueAt: number }>();
+  const down = new Set<string>();
+  const calls: string[] = [];
+  let positions = 0;
+  function fail(tenant: string, count: number) {
+    down.add(tenant);
+    for (let n = 0; n < count; n++)
+      waiting.set(String(++positions), { ...retry(positions), tenant, dueAt: now });
+  }
+  function run(ms: number) {
+    for (const end = now + ms; now < end; now += 100) {
+      for (const position of limit.recall().flatMap((one) => one.positions))
+        waiting.get(position)!.dueAt = now;
+      const due = [...waiting.values()].filter(({ dueAt }) => dueAt <= now);
+      for (const one of due) one.dueAt = now + putBackMs;
+      for (const one of due.filter((each) => limit.admits(each))) {
+        calls.push(one.tenant);
+        limit.ran(one.position, { ...success, end: down.has(one.tenant) ? "outside" : "applied" });
+        limit.release(one.position);
+        if (down.has(one.tenant)) one.dueAt = now + 1_000 * 2 ** one.deferrals++;
+        else waiting.delete(one.position);
+      }
+    }
+    return calls.splice(0);
+  }
+  for (const [tenant, count] of Object.entries(backlogs)) fail(tenant, count);
+  run(30_000);
+  const left = (tenant: string) => [...waiting.values()].filter((one) => one.tenant === tenant).length;
+  return { fail, run, down, left, waiting };
+}
+
+const manyTenants = (count: number, each: number) =>
+  Object.fromEntries(Array.from({ length: count }, (_, n) => [`tenant ${n}`, each]));
+
+for (const count of [1, 20])
+  test(`a tenant's short outage ends within seconds while ${count} stay down, and does not lift their limit`, () => {
+    const { fail, run, down, left } = playTenants(manyTenants(count, 400 / count));
+    fail("b", 200);
+    run(3_000);
+    down.delete("b");
+    const ofOthers = run(8_000).filter((tenant) => tenant !== "b");
+    assert.equal(left("b"), 0);
+    assert.ok(ofOthers.length <= 8_000 / probeEveryMs + 2, `${ofOthers.length} calls`);
+  });
+
+test("many tenants that call one service share one limit, and catch up together", () => {
+  const { run, down, waiting } = playTenants(manyTenants(500, 1));
+  assert.ok(run(10_000).length <= 10_000 / probeEveryMs + 1);
+  down.clear();
+  run(2_000);
+  // The others wait out the backoff after their probes.
+  assert.equal([...waiting.values()].filter(({ deferrals }) => deferrals === 1).length, 0);
+});
+
+test("first retries get three of four probes", () => {
+  const { fail, run, waiting } = playTenants({ a: 300 });
+  for (const one of waiting.values()) one.deferrals = 5;
+  run(putBackMs);
+  fail("a", 30);
+  run(8_000);
+  assert.ok([...waiting.values()].slice(-30).filter(({ deferrals }) => deferrals > 1).length >= 15);
 });

@@ -6,6 +6,8 @@ import postgresJs from "postgres";
 import { isPoolBusy } from "../../src/store/drivers/pool-busy.ts";
 import { createStoreWatch } from "../../src/inbox/outage/store-watch.ts";
 import { busyLoop } from "../../src/util/busy-loop.ts";
+import { receiveMessage } from "../../src/message/create-message.ts";
+import { HeldWebhooks } from "../../src/webhooks/keep/held-webhooks.ts";
 import { Peak } from "../../src/webhooks/keep/peak.ts";
 import { listen, testInbox } from "../inbox/support.ts";
 import { gate, until } from "../support/wait.ts";
@@ -89,17 +91,18 @@ test("a peak begins with the tenth late request, and ends after five requests ha
   assert.deepEqual([peak.isOn, peak.late()], [false, false]);
 });
 
-test("requests are refused only while a thousand have waited to be stored for five seconds", async () => {
+test("requests are refused only while the held bytes are over the limit, and the oldest has waited five seconds", () => {
   let now = 0;
-  const peak = new Peak(() => now);
-  const { opened, open } = gate();
-  const storing = range(0, 1_000).map(() => peak.storing({}, () => opened));
-  assert.equal(peak.isOverwhelming, false);
+  const held = new HeldWebhooks(1024 * 1024, () => now);
+  const webhookOf = (bytes: number) => [
+    receiveMessage({ producer: "p", id: "m", payload: Buffer.alloc(bytes) }),
+  ];
+  const [small, large] = [webhookOf(10), webhookOf(600_000)];
+  const releases = [held.hold(small), held.hold(large), held.hold(large)];
+  assert.equal(held.isFull, false);
   now += 5_000;
-  assert.equal(peak.isOverwhelming, true);
-  open();
-  await Promise.all(storing);
-  assert.equal(peak.isOverwhelming, false);
+  const afterEach = releases.toReversed().map((release) => [held.isFull, release()][0]);
+  assert.deepEqual([...afterEach, held.isFull], [true, true, false, false]);
 });
 
 test("a pool whose connections change hands is busy, and that is no outage", async (t) => {

@@ -85,6 +85,7 @@ export class WebhookSender implements Inlet {
       "content-type": "application/json",
       "x-github-delivery": String(event.n),
       "x-github-event": typeOf(event),
+      tenant: event.tenant ?? "shop",
     };
     const options = { port, path: "/webhooks/events", method: "POST", headers, agent: this.#agent };
     return succeeds(options, patienceMs, bodyOf(event));

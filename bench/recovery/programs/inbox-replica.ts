@@ -5,6 +5,7 @@ import { Kafka, logLevel } from "kafkajs";
 import pg from "pg";
 import type { Message } from "../../../src/index.ts";
 import type { Effect } from "../../../src/relay.ts";
+import { groupBy } from "../../../src/util/group-by.ts";
 import { chunksOf } from "../../../src/util/in-parallel.ts";
 import type { Library } from "../../turns/library.ts";
 import { poolSize, typeOf, type Event } from "../job.ts";
@@ -68,7 +69,9 @@ const defineRelay = () =>
   });
 
 function wayIn(): object {
-  if (job.way === "webhooks") return { webhook: github({ verify: false, keyPath: "/key" }) };
+  const principal = ({ headers }: { headers: Headers }) => ({ tenant: headers.get("tenant") ?? "" });
+  if (job.way === "webhooks")
+    return { webhook: github({ verify: false, keyPath: "/key", ...(job.hasTenants && { principal }) }) };
   if (job.source === undefined) return {};
   const { addresses, name } = job.source;
   const fromKafka = (route: object): unknown => {
@@ -99,9 +102,13 @@ let service = job.startsLater ? undefined : await start();
 if (job.way === "relay") void recordDeliveries();
 
 async function requestEffects(events: readonly Event[]): Promise<void> {
-  for (const json of chunksOf(events, 200)) {
-    const id = String(json[0]!.n);
-    const { settle, outcome } = await consumer.route("events").process({ producer: "shop", id, json });
+  for (const json of [...groupBy(events, ({ tenant }) => tenant).values()].flatMap((own) => [
+    ...chunksOf(own, 200),
+  ])) {
+    const [id, tenant] = [String(json[0]!.n), json[0]!.tenant];
+    const { settle, outcome } = await consumer
+      .route("events")
+      .process({ producer: "shop", tenant, id, json });
     if (settle !== "ack") throw new Error(`Effects were not requested. The outcome is "${outcome}".`);
   }
 }
@@ -111,7 +118,13 @@ async function acceptAll(events: readonly Event[]): Promise<void> {
   const tx = await pool.connect();
   await tx.query("begin");
   for (const json of events)
-    await route.acceptInTransaction(tx, { producer: "shop", id: String(json.n), key: json.key, json });
+    await route.acceptInTransaction(tx, {
+      producer: "shop",
+      id: String(json.n),
+      tenant: json.tenant,
+      key: json.key,
+      json,
+    });
   await tx.query("commit");
   tx.release();
 }

@@ -10,10 +10,10 @@ let failures = 0;
 process.on("disconnect", () => process.exit());
 
 /** Does what the current behavior says. The errors are those that `fetch` throws. */
-export async function work({ isRisky }: Event): Promise<void> {
-  const { waitMs, computeMs, fault } = behavior;
+export async function work({ isRisky, tenant = "" }: Event): Promise<void> {
+  const { waitMs, computeMs, fault, tenantsDown = [] } = behavior;
   if (fault === "error") fail(new Error("The service has answered 500."));
-  if (fault === "refused") {
+  if (fault === "refused" || tenantsDown.includes(tenant)) {
     const details = { code: "ECONNREFUSED", syscall: "connect" };
     fail(new TypeError("fetch failed", { cause: Object.assign(new Error("connect ECONNREFUSED"), details) }));
   }

@@ -6,6 +6,7 @@ import {
   type Lesson,
 } from "../../queue/breaker-memory.ts";
 import { Breaker, shortDigest, toSave, type BreakerState, type Recalled } from "../../queue/breaker.ts";
+import { RecentTimeouts, type TimeoutTimes } from "../../queue/recent-timeouts.ts";
 import type { Item } from "../item.ts";
 import type { InboxSettings } from "../options.ts";
 import { awaitsSuccess, WorkingTypes, type TypeTimes } from "./working-types.ts";
@@ -33,6 +34,7 @@ interface HandlerLesson extends Lesson {
   readonly breaker: BreakerState;
   readonly hasRefused?: true | undefined;
   readonly types?: TypeTimes | undefined;
+  readonly timeouts?: TimeoutTimes | undefined;
   readonly misfits?:
     { readonly digests: readonly string[]; readonly first: number; readonly last: number } | undefined;
 }
@@ -54,6 +56,7 @@ export class HandlerBreaker implements Learner {
   /** Whether refusals are among the failures. They do not prove that the next caller may be told 202. */
   hasRefused = false;
   readonly types: WorkingTypes = new WorkingTypes();
+  readonly timeouts: RecentTimeouts = new RecentTimeouts();
 
   /** `longestMs`: after so long, failures count although nothing is applied. */
   constructor(longestMs: number, now = (): number => performance.now(), trustsPast = true) {
@@ -120,17 +123,18 @@ export class HandlerBreaker implements Learner {
     const lesson = {
       breaker: this.#breaker.state(now),
       misfits: last === -Infinity ? undefined : misfits,
-      ...(types && { types, awaitsSuccess: awaitsSuccess(types) }),
+      ...(types && { types, awaitsSuccess: awaitsSuccess(types), timeouts: this.timeouts.times(now) }),
     };
     return this.hasRefused ? { ...lesson, hasRefused: true } : lesson;
   }
 
   /** A lasting process would have probed in the meantime. So the time between two processes ends no evidence. */
-  learn({ breaker, misfits, hasRefused, types }: HandlerLesson, recalled: Recalled): void {
+  learn({ breaker, misfits, hasRefused, types, timeouts }: HandlerLesson, recalled: Recalled): void {
     const { savedAt, replaces } = recalled;
     const now = this.#now();
     this.#breaker.learn(breaker, recalled);
     if (types !== undefined) this.types.learn(types, savedAt);
+    this.timeouts.learn(timeouts, savedAt);
     this.hasRefused = hasRefused ?? (!replaces && this.hasRefused);
     if (replaces) this.#appliedAt = breaker.followsSuccess ? now : -Infinity;
     if (misfits === undefined) return;
@@ -190,13 +194,17 @@ export class HandlerBreakers {
     this.memory.note(source, "failed", fail);
   }
 
-  /** Notes that a call has timed out. Resolves with when a message of its type was last applied, in any process. */
-  async timedOut(source: string, type: string): Promise<number> {
-    const { types } = this.of(source);
+  /**
+   * Notes that a call has timed out. Resolves with when a message of its type was last applied, in any process. `-Infinity`: never, or
+   * another message has timed out too.
+   */
+  async timedOut({ source, digest, message: { type = "" } }: Item): Promise<number> {
+    const { types, timeouts } = this.of(source);
     types.timedOut(type, performance.now());
+    timeouts.note(digest, performance.now());
     this.memory.note(source, "failed", ignore);
     await this.memory.sync();
-    return types.appliedAt(type);
+    return timeouts.isLone(digest, performance.now()) ? types.appliedAt(type) : -Infinity;
   }
 
   /** Whether a failure must not use up an attempt. Sources share their tables, so a quiet one believes a busy one about those. */

@@ -1,4 +1,4 @@
-import { recordLoneTimeout } from "../../store/queue/lone-timeouts.ts";
+import { recordLoneTimeout, sinceFirstTimeout } from "../../store/queue/lone-timeouts.ts";
 import type { Failure } from "../failure/failure-policy.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -10,15 +10,19 @@ import type { LaneContext } from "../lane-context.ts";
 const freeTimeouts = 12;
 
 /**
- * Decides whether a call that has timed out uses an attempt. The call may have been billed, so a limit that the program states covers it.
- * Otherwise it counts as an outage, unless this message keeps timing out while others of its type succeed. Rejects if the store does.
+ * Decides whether a call that has timed out uses an attempt. The call may have been billed, so a stated `maxAttempts` covers it, and
+ * a stated `maxElapsedMs` ends it. Otherwise it counts as an outage, unless only this message keeps timing out while others of its type
+ * succeed. Rejects if the store does.
  */
 export async function judgeTimeout(context: LaneContext, item: Item, failure: Failure): Promise<Failure> {
   const { store, name, settings, breakers } = context;
-  if (settings.retry.hasStatedLimit) return { ...failure, counts: true };
-  const appliedAgoMs = performance.now() - (await breakers.timedOut(item.source, item.message.type ?? ""));
-  if (appliedAgoMs === Infinity) return failure;
+  if (settings.retry.hasStatedAttempts) return { ...failure, counts: true };
   const { digest, producer } = item;
+  const appliedAgoMs = performance.now() - (await breakers.timedOut(item));
+  const { maxElapsedMs } = settings.retry.counted;
+  if (maxElapsedMs < Infinity && (await sinceFirstTimeout(store, name.consumer, item)) >= maxElapsedMs)
+    return { ...failure, counts: true, isProvenOwn: true, isOutOfTime: true };
+  if (appliedAgoMs === Infinity) return failure;
   const timeouts = await recordLoneTimeout(store, name.consumer, { digest, producer, appliedAgoMs });
   return timeouts > freeTimeouts ? { ...failure, counts: true, isProvenOwn: true } : failure;
 }

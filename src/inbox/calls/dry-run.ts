@@ -7,7 +7,7 @@ import { blameOf } from "../failure/blame.ts";
 import { Interrupt } from "../handlers/interrupt.ts";
 import { readPayloads } from "../attempt/read-payloads.ts";
 import { firstFailed, runHandlers, type Stage } from "../handlers/run-handlers.ts";
-import { isStoreAway, kindOfError, type ErrorClass } from "../failure/classify-error.ts";
+import { isStoreAway, kindOfFailure, type ErrorClass } from "../failure/classify-error.ts";
 import { SecondLook } from "../handlers/dropped-work.ts";
 import { isIgnoredResult, isQuarantine, isRetryIn, type Handler } from "../handler.ts";
 import type { Given } from "../inbox.ts";
@@ -188,11 +188,11 @@ const failed = (context: LaneContext, failure: unknown): DryRunAnswer => ({
   error: errorToStore(failure),
 });
 
-/** A timeout uses an attempt if the program has stated a limit. */
+/** A timeout uses an attempt if the program has stated `maxAttempts`. */
 function classOf({ settings }: LaneContext, failure: unknown): ErrorClass {
-  const kind = kindOfError(failure, settings.classifyError);
+  const kind = kindOfFailure(failure, settings);
   if (kind !== "timeout") return kind;
-  return settings.retry.hasStatedLimit ? "failure" : "environment";
+  return settings.retry.hasStatedAttempts ? "failure" : "environment";
 }
 
 /** Two statements of one transaction get the same mark. */

@@ -1,6 +1,9 @@
-import { connectionOver } from "../../store/connection.ts";
+import { notesOf } from "../../message/create-message.ts";
+import { connectionOver, type Connection } from "../../store/connection.ts";
 import { findKnown } from "../../store/ledger/find-known.ts";
 import { freeIds, ignoredClaim, ignoringName } from "../../store/ledger/ignored.ts";
+import { forgetAwaited } from "../../store/queue/attempts.ts";
+import { reschedule } from "../../store/queue/reschedule.ts";
 import type { Chain } from "../../store/transaction/chain.ts";
 import type { JoinedTransaction } from "../../store/transaction/joined-transaction.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
@@ -37,12 +40,42 @@ export async function passIgnored(
   let tx: LaneTransaction | undefined;
   try {
     tx = await beginIgnoring(context, chain);
-    for (const [item, isFirst] of await commitIgnored(context, tx, ignored))
+    const noted = await commitIgnored(context, tx, ignored);
+    for (const [item, isFirst] of noted) if (!isFirst) await forgetFailures(context, item);
+    for (const [item, isFirst] of noted)
       settle(context, item, { outcome: isFirst ? "applied" : "duplicate", settle: "ack" });
     return [rest];
   } catch (error) {
     const open = ignored.filter(({ processed }) => processed === undefined);
     return [...(await (tx === undefined ? storeAway : afterFailedClaim)(context, open, error)), rest];
+  }
+}
+
+/** A handler has returned `ignored(…)` for a repeat, so the copy that an earlier delivery has left is not needed. */
+async function removeDeclinedCopy(
+  tx: LaneTransaction,
+  own: Connection,
+  { copy, message }: Item,
+): Promise<void> {
+  if (copy === undefined || notesOf(message)?.isDeclined !== true) return;
+  if ((await tx.holdCopies([copy])).get(copy.digest)?.position !== copy.position) return;
+  await tx.finish([copy]);
+  await freeIds(own, [copy]);
+}
+
+/**
+ * The sender of an ignored repeat does not come again, so its earlier failures must not be reported. If a copy is left, a worker decides
+ * about it now: another release may have stored it for a handler. Never rejects.
+ */
+async function forgetFailures({ store, name, settings, failures }: LaneContext, item: Item): Promise<void> {
+  if (failures.keepsMessages) return;
+  try {
+    await forgetAwaited(store, name.consumer, item.digest);
+    if (item.copy !== undefined)
+      await reschedule(store, [item.copy.position], { delayMs: 0, haveFailed: true });
+  } catch (error) {
+    const text = `An ignored message may still be reported as failing: ${settings.log.textOf(error)}`;
+    settings.log.repeated("warn", "ignored failures", text);
   }
 }
 
@@ -66,6 +99,7 @@ export async function commitIgnored(
     await claiming?.finish(tx, { ran: open, done: open });
     const own = connectionOver(store, (text, values) => tx.query(new InboxStatement(text, values ?? [])));
     if (pending !== undefined) await freeIds(own, open);
+    for (const item of open) await removeDeclinedCopy(tx, own, item);
     const noting = {
       claim: tx.claim.bind(tx),
       keepHistory: tx.keepHistory.bind(tx),

@@ -7,7 +7,7 @@ import { isIgnoredResult } from "../handler.ts";
 import { afterIgnored } from "./after-ignored.ts";
 import { blameOf } from "./blame.ts";
 import { OutOfTurn } from "../handlers/turns.ts";
-import { classifyError, isStoreAway, kindOfError } from "./classify-error.ts";
+import { classifyError, isStoreAway, kindOfFailure } from "./classify-error.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Begun } from "../worker/pace.ts";
@@ -49,7 +49,7 @@ export async function afterRollback(
   }
   if (isIgnoredResult(failure))
     return batch.length > 1 ? split(context, batch, blame) : afterIgnored(context, batch[0]!, failure);
-  const kind = kindOfError(failure, settings.classifyError);
+  const kind = kindOfFailure(failure, settings);
   if (kind === "conflict" && batch.length > 1 && !isOutOfDate(failure)) {
     context.pace.conflicted(batch.length, begun);
     if (blame.item !== undefined) blame.item.conflicts++;

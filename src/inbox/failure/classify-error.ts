@@ -1,7 +1,10 @@
 import { causes, codeOf, InboxError, isPermanent, readable } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
+import { isRateLimited } from "../../queue/rate-limited.ts";
 import { isOutOfDate } from "../../store/drivers/pending.ts";
 import { isOutage } from "../../store/outage.ts";
+import type { InboxSettings } from "../options.ts";
+import { Refused } from "./failure-policy.ts";
 
 export { hasWaitedInVain } from "../../store/drivers/pool-busy.ts";
 export { isStoreAway } from "../../store/outage.ts";
@@ -33,7 +36,13 @@ const networkCodes = new Set([
 ]);
 
 /** The inbox's own codes for failures that no message causes, while the database is there. */
-const ownEnvironments = new Set(["interrupted", "lease-lost", "payload-key-missing", "provider-missing"]);
+const ownEnvironments = new Set([
+  "interrupted",
+  "lease-lost",
+  "payload-key-missing",
+  "provider-missing",
+  "handler-missing",
+]);
 
 /** An error's class, or `timeout` for a request that got no answer in time. That may be an outage, or the fault of its message. */
 export type ErrorKind = ErrorClass | "timeout";
@@ -44,8 +53,21 @@ export function classifyError(error: unknown, classifier?: ErrorClassifier): Err
   return kind === "timeout" ? "environment" : kind;
 }
 
+/** Returns the kind of a handler's error. A call that a service answers with 429 is an outage, unless the program has stated `maxAttempts`. */
+export function kindOfFailure(
+  error: unknown,
+  settings: Pick<InboxSettings, "classifyError" | "retry">,
+): ErrorKind {
+  const isLimited = !settings.retry.hasStatedAttempts && !(error instanceof Refused) && isRateLimited(error);
+  return kindOfError(error, settings.classifyError, isLimited ? "environment" : "failure");
+}
+
 /** Looks through the error's causes, because an ORM wraps the driver's error. The outermost known one decides. */
-export function kindOfError(error: unknown, classifier?: ErrorClassifier): ErrorKind {
+export function kindOfError(
+  error: unknown,
+  classifier?: ErrorClassifier,
+  otherwise: ErrorClass = "failure",
+): ErrorKind {
   const own = classifier && ask(classifier, error);
   if (own !== undefined) return own;
   for (const link of causes(error)) {
@@ -61,7 +83,7 @@ export function kindOfError(error: unknown, classifier?: ErrorClassifier): Error
     if (isOutage(link) || environments.has(code) || networkCodes.has(code)) return "environment";
     if (isUnansweredRequest(link)) return isNetworkFailure(link) ? "environment" : "timeout";
   }
-  return "failure";
+  return otherwise;
 }
 
 /** The fields by which HTTP clients report a timeout without a network code. */

@@ -91,9 +91,11 @@ async function runsAgain(context: LaneContext, item: Item, { thrown, kind }: Thr
   }
   try {
     if (kind === "timeout") failure = await judgeTimeout(context, item, failure);
-    if (!failure.permanent) return await context.failures.failed(context, item, failure);
+    const isOver = failure.isOutOfTime === true && item.pending?.run?.excuses("failure") !== true;
+    if (!failure.permanent && !isOver) return await context.failures.failed(context, item, failure);
     const { attempts } = await countFailure(context, item, failure);
-    const code = failure.code === "handler-failed" ? "handler-rejected" : failure.code;
+    const rejected = failure.code === "handler-failed" ? "handler-rejected" : failure.code;
+    const code = isOver ? "attempts-exhausted" : rejected;
     await quarantineItem(context, item, { code, error: failure.error, attempts });
   } catch (error) {
     if (isStoreAway(error) && (await context.waitForStore(error)))

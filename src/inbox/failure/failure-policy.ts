@@ -12,6 +12,8 @@ export interface Failure {
   readonly counts: boolean;
   /** Whether it is known not to be an outage, so that the breaker must not spare it. */
   readonly isProvenOwn?: boolean;
+  /** Whether it has kept timing out for all of `maxElapsedMs`. */
+  readonly isOutOfTime?: boolean;
   /** Whether trying again cannot help. */
   readonly permanent: boolean;
   /** The wait that the handler asked for with `retryIn`, in milliseconds. */

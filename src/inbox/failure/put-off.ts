@@ -2,6 +2,7 @@ import { storedOrigin } from "../../message/origin.ts";
 import { waitAfter } from "../../queue/wait-after.ts";
 import { putOffMessage, type PutOffAnswer } from "../../store/queue/put-off.ts";
 import type { StoredMessage } from "../../store/queue/stored-message.ts";
+import { hasMetHandler } from "../handlers/ignoring.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
@@ -25,6 +26,7 @@ export const storedMessage = ({ message, ...item }: Item): StoredMessage => ({
   time: message.time,
   headers: headersOf({ ...item, message }),
   payload: message.bytes,
+  isForHandler: item.hasHandler || hasMetHandler(message),
   ...storedOrigin(message.origin),
 });
 

@@ -21,7 +21,7 @@ import { leftNested } from "./nesting-errors.ts";
 import { callAsTask, RunningHandler } from "./running-handler.ts";
 import { SealedTx } from "./sealed-tx.ts";
 import { OutOfTurn } from "./turns.ts";
-import { isNotTaken, leavesNoTrace } from "./ignoring.ts";
+import { isNotTaken, leavesNoTrace, missingHandler } from "./ignoring.ts";
 
 /** One call of a handler, with a message or a list of them. */
 export interface HandlerCall<Subject> {
@@ -148,6 +148,8 @@ export async function callHandler<Subject>(
     context.dropped.faultOf(watch, item ?? first, ran) ??
     (returned === undefined ? context.dropped.faultOfResult(value) : undefined);
   if (dropped !== undefined) throw new Blame(dropped, item);
+  const missing = item && missingHandler(context, item);
+  if (missing !== undefined) throw new Blame(missing, item);
   if (isNotTaken(value) && item !== undefined && item.position === undefined) {
     // If a wrapper has done work for this message, the id must stay. Otherwise the next copy would repeat that work.
     const hasWork =

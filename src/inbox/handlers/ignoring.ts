@@ -3,9 +3,11 @@ import { addNotes, notesOf } from "../../message/create-message.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { formerTopics, isDeadLetterName } from "../../message/former-topic.ts";
 import type { Message } from "../../message/message.ts";
+import { showValue } from "../../message/show-value.ts";
 import { onlyReads } from "../../orm/only-reads.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { handledTypes, plainType } from "./handled-types.ts";
 
 // Registered symbols, because the command line and a handler's module may each load their own copy of the package.
 export const ignoresTypeOf: unique symbol = Symbol.for("transactional-inbox.ignores-type") as never;
@@ -58,8 +60,36 @@ export function ignoring({ settings: { route, around } }: LaneContext, item: Ite
   // history tells that it was ignored.
   const isKnownEarly =
     around === undefined && (item.position === undefined || route?.historyMs !== undefined);
+  const [handler, { message }] = [route?.handler ?? item.handler, item];
+  item.hasHandler = takesTypeOf(handler, message);
   return (item.ignoring =
-    answer || (isKnownEarly && ignoresMessage(route?.handler ?? item.handler, item.message)));
+    answer || (isKnownEarly && ignoresMessage(handler, message) && !wasForHandler(message)));
+}
+
+/** Whether a handler is a `byType` with a handler of its own for the type of a message. */
+export function takesTypeOf(handler: unknown, { type }: Message): boolean {
+  const types = handledTypes(handler);
+  if (type === undefined || types === undefined) return false;
+  return (types.has(type) || types.has(plainType(type))) && !ignoresType(handler, type);
+}
+
+/** Whether a message comes from the waiting queue, and the release that stored it had a handler for its type. */
+const wasForHandler = (message: Message): boolean => notesOf(message)?.taken?.isForHandler === true;
+
+/** Whether a handler has taken a message, or the release that stored it had one. */
+export function hasMetHandler(message: Message): boolean {
+  const notes = notesOf(message);
+  return wasForHandler(message) || (notes?.hasHandler === true && notes.notAmong === undefined);
+}
+
+/** Call it when a handler has ended. Returns an error if it has ignored a type that another release has stored for a handler. */
+export function missingHandler(context: LaneContext, item: Item): InboxError | undefined {
+  if (!wasForHandler(item.message) || !wasIgnored(context, item)) return undefined;
+  return new InboxError(
+    "handler-missing",
+    `No handler takes the type ${showValue(item.message.type)}, but the release that stored this message had one. ` +
+      "It waits for such a release. To drop it, name its type in the route's ignore.",
+  );
 }
 
 /**
@@ -67,7 +97,10 @@ export function ignoring({ settings: { route, around } }: LaneContext, item: Ite
  * would hold the id, and the other route's copy would count as stored too.
  */
 export const mustNotWait = ({ settings: { route } }: LaneContext, item: Item): boolean =>
-  route?.hasNeighbours === true && item.position === undefined && ignoresMessage(route.handler, item.message);
+  route?.hasNeighbours === true &&
+  item.position === undefined &&
+  ignoresMessage(route.handler, item.message) &&
+  !wasForHandler(item.message);
 
 /** Whether to ignore a message in place of storing it. */
 export function ignoringUnstored(context: LaneContext, item: Item): boolean {

@@ -142,9 +142,9 @@ function logFailure(
     const command = printedCommand(context.store.schema, "quarantine list --groups", { route: route?.name });
     log.repeated("error", kind, `${line}${inRoute(context)}. See: ${command}`);
   }
-  const isRetry = pending !== undefined && pending.attempts > 0;
+  const arrival = pending === undefined ? "new" : pending.attempts > 0 ? "retry" : "stored";
   // A conflict is a second message with the id of one that may be applied.
-  if (!context.recent.failed(outcome === "conflict" ? undefined : message, error, isRetry)) return;
+  if (!context.recent.failed(outcome === "conflict" ? undefined : message, error, arrival)) return;
   const alarm = `${consumer} is failing: nearly every recent message fails or goes to quarantine. Last error: ${text}${inRoute(context)}`;
   if (pending === undefined || !context.recent.dependsOnOthers()) return log.error(alarm);
   void countOthers(context).then(() => {

@@ -18,7 +18,7 @@ import { settle } from "../settle.ts";
 import { keepMessages } from "../failure/keep-messages.ts";
 import { createStash } from "../failure/stash.ts";
 import { beginIgnoring, commitIgnored } from "../claim/pass-ignored.ts";
-import { ignoringUnstored } from "../handlers/ignoring.ts";
+import { ignoringUnstored, takesTypeOf } from "../handlers/ignoring.ts";
 import { announce } from "../report/announce.ts";
 
 /** Lanes that store messages in the waiting queue instead of handling them. `onStored` is called after each batch. */
@@ -147,6 +147,7 @@ const isSentInOrder = ({ message }: Item): boolean => notesOf(message)?.sentInOr
 async function acceptByOffset(context: LaneContext, batch: Batch): Promise<Batch> {
   const { store, name, settings } = context;
   const { claimLockTimeoutMs } = settings.transaction;
+  for (const item of batch) item.hasHandler = takesTypeOf(settings.route?.handler, item.message);
   const records = batch.flatMap((item) =>
     item.position === undefined ? [] : [{ message: storedMessage(item), position: item.position }],
   );

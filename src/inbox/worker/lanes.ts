@@ -16,6 +16,8 @@ export interface Lanes {
   again(key: string, take: () => readonly Item[]): void;
   /** Takes out all messages that no lane has begun, in order. */
   takeUnstarted(): Item[];
+  /** For how many milliseconds no batch has begun or ended. */
+  stillMs(): number;
   /** Resolves when nothing is queued and nothing is being worked on. */
   idle(): Promise<void>;
 }
@@ -61,11 +63,13 @@ const restDelays: Delays = { delayMs: 5, factor: 2, maxDelayMs: 160, jitter: 0.5
 /**
  * A free lane takes the oldest message whose key is free, so a slow key holds up no other. It takes more if `planFor` allows it. It never
  * waits for more, so at a low rate a transaction has one message. `count`: where the lanes count their connections.
+ * `onWait` is called ten times a second while messages wait for a lane.
  */
 export function createLanes(
   planFor: (first: Item) => LanePlan,
   work: LaneWork,
   count: { connections: number } = { connections: 0 },
+  onWait?: () => void,
 ): Lanes {
   const lines = new KeyLines();
   const waiting: (() => void)[] = [];
@@ -77,6 +81,7 @@ export function createLanes(
   let busy = 0;
   let batches = 0;
   let scheduled = false;
+  let movedAt = 0;
   let again: NodeJS.Timeout | undefined;
 
   /** Starts a lane if there is a message and room for it. */
@@ -98,6 +103,7 @@ export function createLanes(
       again ??= setTimeout(() => {
         again = undefined;
         startAll();
+        if (isWanted()) onWait?.();
       }, lookAgainMs).unref();
     if (lines.size === 0) for (const resolve of waiting.splice(0)) resolve();
   }
@@ -178,7 +184,9 @@ export function createLanes(
     };
     busy++;
     if (several) batches++;
+    movedAt = performance.now();
     const left = await work(taken.map(itemOf), lane);
+    movedAt = performance.now();
     if (!passedOn) busy--;
     if (several) batches--;
     if (left !== undefined && left.length > 0) {
@@ -202,6 +210,7 @@ export function createLanes(
       startSoon();
       return lines.clear();
     },
+    stillMs: () => performance.now() - movedAt,
     idle: () => (lines.size === 0 ? Promise.resolve() : new Promise((resolve) => void waiting.push(resolve))),
   };
 }

@@ -15,7 +15,7 @@ import { within } from "../../util/within.ts";
 import type { TakenMessage } from "../../store/queue/take.ts";
 import { idDigestBehind } from "../stored-webhooks/own-place.ts";
 import { isStoreAway } from "../failure/classify-error.ts";
-import { leaveFollowers } from "../failure/blocked-keys.ts";
+import { leave, leaveFollowers } from "../failure/blocked-keys.ts";
 import { putOff } from "../failure/put-off.ts";
 import { quarantineItem } from "../failure/quarantine-item.ts";
 import { longestDeferralMs, webhookSources } from "../stored-webhooks/webhook-rules.ts";
@@ -63,6 +63,8 @@ const shortestIdleMs = 50;
 const briefOutageMs = 2_000;
 /** A quarter of all slots, so that other workers find some. */
 const maxSlots = 16;
+/** Lanes count as stalled after so long without a move, unless their messages usually take a third of that. */
+const stallMs = 5_000;
 const maxBytesInHand = 64 * 1024 * 1024;
 
 /**
@@ -84,6 +86,8 @@ export class QueueFeed {
   #stopped = false;
   /** Whether the last take found nothing. A message that ends then changes nothing, unless it frees its slot. */
   #foundNothing = false;
+  /** Whether it has given back what waited for a lane, and no lane has moved since. */
+  #isStalled = false;
 
   constructor(parts: QueueFeedParts) {
     const { context, workerId, leaseMs } = parts;
@@ -157,6 +161,22 @@ export class QueueFeed {
     else pending.run.done(processed);
   }
 
+  /** Call it while messages wait for a lane. If all handlers hang, other replicas get the stored ones that have not begun. */
+  giveBackIfStalled(): void {
+    const { context, lanes, isScheduled } = this.#parts;
+    if (this.#staysStalled()) return;
+    if (isScheduled || this.#stopped || this.#inHand.size === 0) return;
+    if (lanes.stillMs() < Math.max(stallMs, 3 * context.pace.messageMs)) return;
+    this.#isStalled = true;
+    for (const item of lanes.takeUnstarted()) {
+      if (item.pending === undefined) lanes.submit(item);
+      else {
+        leave(context, item);
+        this.done(item);
+      }
+    }
+  }
+
   /** Resolves when every message that is stored by now is done or waits for a decision, or when the feed stops. */
   async drained(): Promise<void> {
     // Nothing looks at the queue after a stop.
@@ -215,6 +235,10 @@ export class QueueFeed {
     }
   }
 
+  #staysStalled(): boolean {
+    return (this.#isStalled &&= this.#parts.lanes.stillMs() >= stallMs);
+  }
+
   #plan(): TakePlan | undefined {
     const { settings, pace } = this.#parts.context;
     const { size, bytes, lanes } = this.#inHand;
@@ -247,17 +271,18 @@ export class QueueFeed {
       if (!this.#parts.isPolled) await this.#parts.report?.update();
       const sources = await router.sourcesIn(context.store, context.name.consumer);
       const isPaused = context.pause.isOn;
+      const isStalled = this.#staysStalled();
       if (!isPaused) await this.#prober.probe(sources, isEnding());
       const done = this.#slots.finished();
       const maxBytes = maxBytesInHand - this.#inHand.bytes;
       const { messages, more } = await this.#slots.take({
         ...plan,
-        maxMessages: isPaused ? 0 : plan.maxMessages,
+        maxMessages: isPaused || isStalled ? 0 : plan.maxMessages,
         maxBytes,
         done,
         sources,
       });
-      this.#foundNothing = messages.length === 0;
+      this.#foundNothing = messages.length === 0 && !isStalled;
       if (done.length > 0 && router.hasNeighbours) wakeOthers();
       if (messages.length > 0) publish("taken", { consumer: context.name.consumer, size: messages.length });
       for (const source of new Set(messages.map(({ source = "" }) => source))) {
@@ -274,7 +299,7 @@ export class QueueFeed {
       else for (const message of admitted) this.#submit(message, undefined);
       this.#planner.took(plan, { count: messages.length, ms: performance.now() - beganAt });
       await this.#drain.check();
-      return messages.length > 0 || more;
+      return !isStalled && (messages.length > 0 || more);
     } catch (error) {
       if (due !== undefined) {
         if (!isStoreAway(error) || !(await within(context.waitForStore(error), briefOutageMs)))
@@ -331,7 +356,7 @@ export class QueueFeed {
       return undefined;
     }
     const { position, attempts, deferrals, suspect, source } = taken;
-    addNotes(message, { taken: { source } });
+    addNotes(message, { taken: { source, isForHandler: taken.isForHandler } });
     const pending = {
       grant,
       position,

@@ -212,6 +212,7 @@ export function createWorker({
     planFor,
     call === undefined ? work : (batch, lane) => call.messages.timed(() => work(batch, lane)),
     ofPool,
+    () => feed.giveBackIfStalled(),
   );
   const due = call !== undefined && host === undefined ? new DueWatch() : undefined;
   const feed = new QueueFeed({

@@ -46,7 +46,10 @@ delete from inbox.message m
    and not exists (select from inbox.any_entry e where e.digest = m.digest and e.status || '' in ('discarded', 'repaired') offset 0)`;
 
 /** Gives back the ids of stored messages that this transaction has taken out of the queue. */
-export async function freeIds(connection: Connection, messages: readonly Claim[]): Promise<void> {
+export async function freeIds(
+  connection: Connection,
+  messages: readonly Pick<Claim, "digest">[],
+): Promise<void> {
   const values = [hexArray(messages.map(({ digest }) => digest))];
   await Promise.all([connection.rows(passOnSql, values), connection.rows(freeSql, values)]);
 }

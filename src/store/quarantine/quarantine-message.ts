@@ -22,7 +22,7 @@ import type { ConsumerName } from "../store.ts";
 /** A message on its way to quarantine. Everything in it is hostile: any length, any character. */
 export interface QuarantineInsert extends Pick<
   StoredMessage,
-  "key" | "type" | "headers" | "payload" | "fingerprint" | "origin" | "topic" | "source"
+  "key" | "type" | "headers" | "payload" | "fingerprint" | "origin" | "topic" | "source" | "isForHandler"
 > {
   /** The checked identity, with its digest; `undefined` where none could be read. */
   readonly identity: Omit<Claim, "fingerprint"> | undefined;

@@ -28,6 +28,8 @@ export interface Repair {
   readonly origin?: string | undefined;
   /** See `StoredOrigin`. */
   readonly topic?: string | undefined;
+  /** See `Body`. */
+  readonly isForHandler?: boolean | undefined;
   /** When its producer sent it. Default: the entry's time. */
   readonly time?: Date | undefined;
 }

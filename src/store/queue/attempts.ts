@@ -113,6 +113,15 @@ export async function forgetHeld(store: StoreCore, consumer: string, digest: str
   await query(store, forgetHeldSql, [consumer, digest]);
 }
 
+/** By `attempt_awaited`. */
+const forgetAwaitedSql = `
+delete from inbox.attempt where queue = $1::text and awaited = $2::text::uuid`;
+
+/** Deletes the failed attempts after which a message's sender had to deliver it again. */
+export async function forgetAwaited(store: StoreCore, consumer: string, digest: string): Promise<void> {
+  await query(store, forgetAwaitedSql, [consumer, digest]);
+}
+
 const busyLately = `
 from inbox.attempt where queue = $1::text and awaited = $2::text::uuid and code = 'busy' and at > statement_timestamp() - interval '1 hour'`;
 

@@ -1,5 +1,5 @@
 import { siblingDigest } from "../../message/identity.ts";
-import { transaction, type StoreCore } from "../connection.ts";
+import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
 import type { Claim } from "../ledger/claim.ts";
 
 /** By `attempt_digest`. */
@@ -35,3 +35,26 @@ export function recordLoneTimeout(
     return known!.count + 1;
   });
 }
+
+/** By the indexes on digests. A decision about a quarantined message begins a new time. */
+const firstTimeoutSql = `
+with first as (
+  select min(a.at) as at from inbox.attempt a
+   where a.digest = $1::text::uuid
+     and a.at > coalesce((select max(q.decided_at) from inbox.quarantine q
+                           where (q.digest = $4::text::uuid and q.status || '' = 'retried') or q.repaired_digest = $4::text::uuid), '-infinity')
+), noted as (
+  insert into inbox.attempt (digest, queue, outcome, producer, code)
+  select $1::text::uuid, $2::text, 'failed', $3::text, 'first-timeout' from first where at is null
+)
+select coalesce(extract(epoch from statement_timestamp() - at) * 1000, 0)::float8 as ms from first`;
+
+/** Resolves with the milliseconds since a message first timed out. If this is its first timeout, it records that and resolves with 0. */
+export const sinceFirstTimeout = (
+  store: StoreCore,
+  consumer: string,
+  { digest, producer }: Pick<Claim, "digest" | "producer">,
+): Promise<number> =>
+  onlyValue(
+    query(store, firstTimeoutSql, [siblingDigest(digest, "first timeout"), consumer, producer, digest]),
+  );

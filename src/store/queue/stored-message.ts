@@ -6,6 +6,8 @@ export interface StoredMessage extends Claim {
   readonly source?: string | undefined;
   /** See `StoredOrigin`. */
   readonly topic?: string | undefined;
+  /** See `Body`. */
+  readonly isForHandler?: boolean | undefined;
   readonly key: string | undefined;
   readonly type: string | undefined;
   readonly time: Date | undefined;

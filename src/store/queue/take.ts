@@ -177,7 +177,7 @@ async function toMessage(
   row: TakenRow,
   { queue, askedAt }: { readonly queue: string; readonly askedAt: number },
 ): Promise<TakenMessage> {
-  const { headers, payload, origin, topic, sealed } = await openBody(sealer, queue, row);
+  const { headers, payload, origin, topic, isForHandler, sealed } = await openBody(sealer, queue, row);
   return {
     lease: { slot: row.slot, token: row.token },
     position: row.position,
@@ -204,6 +204,7 @@ async function toMessage(
     origin,
     sealed,
     ...(topic !== undefined && { topic }),
+    ...(isForHandler && { isForHandler }),
     ...(sealer.seals && !row.keyId && { lacksEncryption: true }),
   };
 }

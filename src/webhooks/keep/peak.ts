@@ -4,10 +4,6 @@ const lateRequests = 10;
 const calmRequests = 5;
 const calmMs = 10_000;
 
-/** Storing has fallen behind if so many requests wait for it, and the oldest has waited this long. */
-const mostStoring = 1_000;
-const longestStoringMs = 5_000;
-
 /**
  * Knows whether a route gets more webhooks than it can apply. In a peak, requests would fill the pool's queue, and many would use their
  * connection only to find stored webhooks before them. So one request at a time tries to begin. The others are stored at once, and the worker
@@ -21,8 +17,6 @@ export class Peak {
   #lateAt: readonly number[] = [];
   /** The request that tries to begin. */
   #scout: object | undefined;
-  /** When each request began to wait until it is stored, oldest first. */
-  readonly #storing = new Map<object, number>();
 
   constructor(now = (): number => performance.now()) {
     this.#now = now;
@@ -30,12 +24,6 @@ export class Peak {
 
   get isOn(): boolean {
     return this.#until > -Infinity && this.#now() < this.#until;
-  }
-
-  /** Whether new requests must be refused, because even storing does not keep up. */
-  get isOverwhelming(): boolean {
-    if (this.#storing.size < mostStoring) return false;
-    return this.#now() - this.#storing.values().next().value! >= longestStoringMs;
   }
 
   /** A request has found no connection in time. Returns whether there is a peak now. */
@@ -64,15 +52,5 @@ export class Peak {
     this.#scout = undefined;
     if (result === "stored") this.#prolong();
     else if (result === "begun" && ++this.#begunInARow >= calmRequests) this.#until = -Infinity;
-  }
-
-  /** Counts a request while `store` runs. */
-  async storing<T>(request: object, store: () => Promise<T>): Promise<T> {
-    this.#storing.set(request, this.#now());
-    try {
-      return await store();
-    } finally {
-      this.#storing.delete(request);
-    }
   }
 }

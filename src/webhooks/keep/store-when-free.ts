@@ -5,12 +5,11 @@ import type { Processed } from "../../inbox/outcome.ts";
 import type { Received } from "../../message/message.ts";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { Permits } from "../../util/permits.ts";
+import { heldWebhooks } from "./held-webhooks.ts";
 import { storeWebhooks } from "./store-webhooks.ts";
 
 const delays: Delays = { delayMs: 100, factor: 1.5, maxDelayMs: 10_000, jitter: 0.2 };
 const longestMs = 3_600_000;
-/** Limits the memory that a silent database can fill. */
-const mostHeld = 1_000;
 
 /**
  * Stores the webhooks of a route that found their id, a table or all connections held by others. Nothing says that the holder of an id will apply
@@ -21,7 +20,6 @@ export class StoreWhenFree<Data> {
   readonly #source: string;
   /** Only the first webhook asks for a connection, and the others follow in order. */
   readonly #turn = new Permits(1);
-  #held = 0;
 
   constructor(inbox: Inbox<Data>, source: string) {
     this.#inbox = inbox;
@@ -30,14 +28,14 @@ export class StoreWhenFree<Data> {
 
   /** Whether to go on after this try to store a webhook. */
   takes(tried: Processed): boolean {
-    return tried.outcome === "busy" || (hasWaitedInVain(tried.error) && this.#held < mostHeld);
+    return tried.outcome === "busy" || hasWaitedInVain(tried.error);
   }
 
   /** Resolves with the outcome of the last try. */
   async store(one: Received, tried: Processed): Promise<Processed> {
     const leave = this.#inbox.answers.inHand?.();
     const endAt = performance.now() + longestMs;
-    this.#held++;
+    const release = heldWebhooks.hold([one]);
     try {
       for (let tries = 1; ; tries++) {
         if (hasWaitedInVain(tried.error)) tried = await this.#whenConnected(one, tried, endAt);
@@ -46,7 +44,7 @@ export class StoreWhenFree<Data> {
         tried = await this.#try(one);
       }
     } finally {
-      this.#held--;
+      release();
       leave?.();
     }
   }

@@ -15,6 +15,7 @@ import { bindHandler, refusalOf, type Binding, type Keeping } from "../../consum
 import type { HttpReceiverOptions, ReceiverSettings } from "../http-options.ts";
 import { storedResponse } from "../answer/stored-response.ts";
 import { webRequestOf, type AnyRequest } from "../read/served-request.ts";
+import { heldWebhooks } from "./held-webhooks.ts";
 import { requestOf } from "./stored-request.ts";
 import { StoreWhenFree } from "./store-when-free.ts";
 import { keepRule, type Kept } from "./keep-rule.ts";
@@ -120,7 +121,7 @@ export class WaitingRequests<Data> {
     return all.map(([one, processed]) => kept?.get(one) ?? processed);
   }
 
-  /** Logs webhooks that are refused because storing has fallen behind. Returns the error that answers their request. */
+  /** Logs webhooks that are refused because those that wait have filled their share of the memory. Returns the error that answers their request. */
   refuse(all: readonly Received[]): InboxError {
     const error = new InboxError(
       "store-unavailable",
@@ -142,7 +143,8 @@ export class WaitingRequests<Data> {
   ): Promise<ReadonlyMap<Received, Processed> | undefined> {
     const mayGoOn = failed.every(foundNoConnection) && this.#isWorking();
     const leave = mayGoOn ? this.#options.inbox.answers.inHand?.() : undefined;
-    const keeping = this.#keep(failed, place).finally(leave);
+    const release = heldWebhooks.hold(failed.map(([one]) => one));
+    const keeping = this.#keep(failed, place).finally(release).finally(leave);
     return leave === undefined || (await within(keeping, secondTryMs)) ? keeping : undefined;
   }
 

@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Inbox, MessageHandler } from "../../../src/index.ts";
+import {
+  createAdmin,
+  doctor,
+  type Inbox,
+  type MessageHandler,
+  type QuarantineEntry,
+} from "../../../src/index.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { testRandom } from "../../support/seed.ts";
 import { until } from "../../support/wait.ts";
@@ -29,13 +35,67 @@ for (const where of ["one process", "a new process for each delivery"])
     );
   });
 
-test("forty such messages are not taken for a broken handler", async (t) => {
-  const { inbox, quarantined } = await testInbox(t);
-  for (let run = 0; run < 17; run++) {
-    await deliver(inbox, `small ${run}`);
-    await Promise.all(Array.from({ length: 40 }, (_, n) => deliver(inbox, `huge ${n}`)));
+for (const retry of [{}, { maxAttempts: 5 }])
+  test(`forty such messages are an outage that the doctor reports, unless attempts are stated: ${JSON.stringify(retry)}`, async (t) => {
+    const { inbox, store, quarantined } = await testInbox(t, { retry });
+    for (let run = 0; run < 19; run++) {
+      await deliver(inbox, `small ${run}`);
+      await Promise.all(Array.from({ length: 40 }, (_, n) => deliver(inbox, `huge ${n}`)));
+    }
+    const isReported = (await doctor(store, { stuckAfterMs: 0 })).some(
+      ({ code }) => code === "sender-must-retry",
+    );
+    assert.deepEqual([(await quarantined()).length, isReported], retry.maxAttempts ? [40, false] : [0, true]);
+  });
+
+test("two messages that time out are an outage, also if each delivery has a new process", async (t) => {
+  const { inboxWith, quarantined } = await testInbox(t);
+  for (let run = 0; run < 20; run++)
+    for (const id of [`small ${run}`, "huge 1", `small again ${run}`, "huge 2"])
+      await deliver(inboxWith({}), id);
+  assert.deepEqual(await quarantined(), []);
+});
+
+test("maxElapsedMs ends timeouts by the time since the first, and a retry from quarantine begins it again", async (t) => {
+  const { inbox, store, pool } = await testInbox(t, { retry: { maxElapsedMs: 3_600_000 } });
+  for (let run = 0; run < 8; run++) assert.equal((await deliver(inbox, "huge")).settle, "retry");
+  await pool.query("update attempt set at = at - interval '1 hour'");
+  assert.equal((await deliver(inbox, "huge")).outcome, "rejected");
+  const [{ id, code }] = (await createAdmin({ store }).listQuarantine({})) as [QuarantineEntry];
+  assert.equal(code, "attempts-exhausted");
+
+  await createAdmin({ store }).decide("retry", id, { by: "test", why: "The service is back." });
+  let runs = 0;
+  const worker = inbox.work(() => (++runs === 1 ? timeOut() : undefined));
+  onTestEnd(t, async () => void (await worker.stop()));
+  await until(() => runs === 2);
+});
+
+const withStatus = (fields: object) => Object.assign(new Error("Too Many Requests"), fields);
+
+test("429 from a service uses no attempt, unless attempts are stated or it is the handler's own answer", async (t) => {
+  const { inbox, inboxWith } = await testInbox(t);
+  let ids = 0;
+  const attemptsAfter = async (error: unknown, one = inbox) => {
+    await one.process(message(`good ${++ids}`), () => undefined);
+    return (await one.process(message(`m${ids}`), () => Promise.reject(error as Error))).attempts;
+  };
+  for (const fields of [
+    { status: 429 },
+    { statusCode: 429 },
+    { response: { status: 429 } },
+    { $metadata: { httpStatusCode: 429 } },
+  ]) {
+    assert.equal(await attemptsAfter(withStatus(fields)), undefined);
+    assert.equal(await attemptsAfter(new Error("wrapped", { cause: withStatus(fields) })), undefined);
+    assert.equal(await attemptsAfter(withStatus(fields), inboxWith({ retry: { maxAttempts: 3 } })), 1);
   }
-  assert.equal((await quarantined()).length, 40);
+  for (const own of [
+    new Response(null, { status: 429 }),
+    withStatus({ status: 429, expose: true }),
+    withStatus({ status: 500 }),
+  ])
+    assert.equal(await attemptsAfter(own), 1);
 });
 
 test("a stored message that times out while its type works reaches quarantine", async (t) => {
