@@ -1,13 +1,19 @@
 import { InboxError } from "../../errors.ts";
 import type { Log } from "../../observe/log.ts";
+import { countLockWaiters } from "../../store/lock-waiters.ts";
 import type { LanePool, Store } from "../../store/store.ts";
 import type { TransactionEnd } from "./transaction-end.ts";
 
-/** If no transaction of a full pool ends for this long, its handlers are taken to wait for each other. */
+/** If no transaction of a full pool ends for this long, its handlers may be waiting for each other. */
 const stalledMs = 2_000;
 const lookAgainMs = 250;
 
 const ofPools = new WeakMap<object, LastConnection>();
+
+interface Borrowing {
+  readonly store: Store;
+  readonly log: Log;
+}
 
 const advice = "Use joined(…), or the db or tx that the handler gets.";
 
@@ -81,8 +87,8 @@ export class LastConnection {
     if (this.hasRoom) this.#waiting.values().next().value?.();
   };
 
-  /** A handler asks the pool for a connection. In a stall, `interrupt` must roll that handler back. */
-  borrow(end: TransactionEnd, log: Log, interrupt: (error: Error) => void): void {
+  /** A handler asks the pool for a connection. In a deadlock, `interrupt` must roll that handler back. */
+  borrow(end: TransactionEnd, { store, log }: Borrowing, interrupt: (error: Error) => void): void {
     if (this.#size === 1)
       return log.warnOnce(
         `A handler uses a pool whose only connection it holds. If it awaits that query, it times out. ${advice}`,
@@ -90,11 +96,18 @@ export class LastConnection {
     if (this.#transactions < this.#size) return;
     this.#borrowers.add(end);
     end.onEnd(() => this.#borrowers.delete(end));
-    this.#stall ??= setTimeout(() => {
+    if (this.#stall !== undefined) return;
+    const look = async (): Promise<void> => {
+      // A handler that waits for neither a connection nor a lock is only slow, and will free its connection.
+      const others = this.#transactions - this.#borrowers.size;
+      const isDeadlock = others === 0 || (await countLockWaiters(store)) >= others;
+      if (this.#stall !== stall) return;
+      if (!isDeadlock) return void stall.refresh();
       this.#hasStalled = true;
       const text = `Handlers held all connections of the pool, and asked it for more. One of them runs again, and from now on one connection stays free. ${advice}`;
       log.warnOnce(text);
       interrupt(new InboxError("busy", text));
-    }, stalledMs);
+    };
+    const stall = (this.#stall = setTimeout(() => void look(), stalledMs));
   }
 }

@@ -25,7 +25,10 @@ export function surroundingsOf(
 ): Surroundings {
   const { orm, log } = context.settings;
   const borrow = (): void =>
-    end && LastConnection.of(context.store).borrow(end, log, (error) => interrupt.end(error));
+    end &&
+    LastConnection.of(context.store).borrow(end, { store: context.store, log }, (error) =>
+      interrupt.end(error),
+    );
   return { orm, log, end, borrow, onBorrow: (pool) => void (isLanePool(context, pool) && borrow()) };
 }
 
