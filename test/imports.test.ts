@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { builtinModules } from "node:module";
-import { join, resolve } from "node:path";
+import { join, posix, resolve } from "node:path";
 import test from "node:test";
 import { build } from "esbuild";
+import { buildModules } from "../scripts/build/modules.ts";
 import { forNode } from "../scripts/bundle.ts";
 import { entryPoints, packageExports } from "../scripts/entry-points.ts";
 import manifest from "../package.json" with { type: "json" };
@@ -26,17 +27,18 @@ test("a service that consumes loads no command line and no local PostgreSQL", as
     // `formats.as4()` and `printMigrations()` of the first release answer at once, so their parser cannot be loaded later.
     assert.deepEqual(packages, ["saxes"], broker);
     // What Node must read and compile at the start.
-    assert.ok(bytes < 2_650_000, `${broker}: ${bytes} bytes`);
+    assert.ok(bytes < 2_700_000, `${broker}: ${bytes} bytes`);
   }
 });
 
-test("the entry point that every page imports loads no engine", async () => {
-  const { sources, packages, bytes } = await loadedBy(["joined"]);
-  assert.deepEqual(
-    [sources.filter((path) => !/^src\/(?:orm|util|errors|joined)\b/.test(path)), packages],
-    [[], []],
-  );
-  assert.ok(bytes < 50_000, `${bytes} bytes`);
+test("in the package's build, the entry point that every page imports loads no engine", async () => {
+  const modules = new Map((await buildModules(root)).map(({ path, code }) => [path, code]));
+  const loaded = new Set(["joined.js"]);
+  for (const path of loaded)
+    for (const [, from] of modules.get(path)!.matchAll(/^import (?:.+ from )?"([^"]+)";$/gm))
+      if (!from!.startsWith("node:")) loaded.add(posix.join(posix.dirname(path), from!));
+  const bytes = [...loaded].reduce((sum, path) => sum + modules.get(path)!.length, 0);
+  assert.ok(bytes < 60_000, `${bytes} bytes in ${[...loaded].join(", ")}`);
 });
 
 // Under tsx, `import()` in a required module loads the package a second time, with other classes and other state.

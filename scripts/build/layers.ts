@@ -4,6 +4,8 @@ import { build, type Plugin } from "esbuild";
 import { forNode } from "../bundle.ts";
 
 const main = "src/index.ts";
+/** Every page of an application imports this entry point, so it loads only what it uses. */
+const light = "src/joined.ts";
 
 /**
  * Where the main entry point's code is cut into modules. A layer holds its file and all that the file imports, unless an
@@ -26,7 +28,7 @@ export const layerEntries = Object.fromEntries(layers.map((_, at) => [`layer/${a
 
 /**
  * esbuild makes a module for each set of entry points that share code. That would cut the main entry point into
- * dozens of modules. Here every entry point imports all of it, so only the layers cut it.
+ * dozens of modules. Here every other entry point imports all of it, so only the layers cut it.
  */
 export async function inLayers(root: string, entryPoints: Record<string, string>): Promise<Plugin> {
   const { metafile } = await build({
@@ -44,7 +46,9 @@ export async function inLayers(root: string, entryPoints: Record<string, string>
       if (kind === "import-statement" && external !== true) inMain.add(path);
   }
   const others = Object.values(metafile.outputs).flatMap(({ entryPoint }) =>
-    entryPoint === undefined || inMain.has(entryPoint) ? [] : [join(root, entryPoint)],
+    entryPoint === undefined || inMain.has(entryPoint) || entryPoint === light
+      ? []
+      : [join(root, entryPoint)],
   );
   const importOf = (source: string): string => `\nimport ${JSON.stringify(join(root, source))};`;
   return {
