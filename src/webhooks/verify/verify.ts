@@ -13,6 +13,7 @@ import { faultOfSharedSecret } from "../../message/senders/signatures.ts";
 import type { Log } from "../../observe/log.ts";
 import { warnOfNames, warnOfOption } from "../../options/known-options.ts";
 import { isThenable } from "../../util/is-thenable.ts";
+import { doubtAbout } from "./secret-form.ts";
 
 export type { ArrivedRequest };
 
@@ -92,9 +93,16 @@ export function verifyOf(chosen: Chosen, now: () => number, path = `${chosen.sen
     .flatMap((one) => formsOf(sender, one, path))
     .map((secret) => ({ ...settingsOf(chosen), secret }));
 
+  const doubt = all.map(({ secret }) => doubtAbout(sender.name, secret)).find(Boolean);
+
   function check(request: ArrivedRequest, at: number): boolean | Promise<boolean> {
-    const orNext = (answer: boolean): boolean | Promise<boolean> =>
-      answer === false && at + 1 < all.length ? check(request, at + 1) : answer;
+    const orNext = (answer: boolean): boolean | Promise<boolean> => {
+      if (answer !== false) return answer;
+      if (at + 1 < all.length) return check(request, at + 1);
+      if (doubt !== undefined && !(staleTime in request))
+        warnOfCheck(request, `A signature of ${sender.name} does not match, and the secret ${doubt}.`);
+      return false;
+    };
     const answer = sender.verify(request, { ...all[at]!, isFresh: (seconds) => isFresh(request, seconds) });
     return isThenable(answer) ? Promise.resolve(answer).then(orNext) : orNext(answer);
   }
