@@ -3,6 +3,7 @@ import { maxProducerBytes } from "../message/limits.ts";
 import type { Log } from "../observe/log.ts";
 import { warnOfNames } from "../options/known-options.ts";
 import { declared, rulesOf } from "../options/rules.ts";
+import { inTransactionOf, isJoinedClient } from "../orm/joined-client.ts";
 import type { EffectInput, EffectTarget, SentEffect } from "../outbox/effect.ts";
 import { outboxCalls, type OutboxCalls } from "../outbox/outbox-calls.ts";
 import { driverFor } from "../store/drivers/detect.ts";
@@ -17,7 +18,8 @@ import { placeEffects } from "./place-effects.ts";
 export interface ConsumerOutbox<Effects extends Addressed = Addressed> {
   /**
    * Stores an effect in your open transaction: a client of `pg` on which BEGIN ran, the `sql` of a `sql.begin` callback, or the
-   * transaction of your ORM. Rejects with `invalid-effect`, `effect-conflict` or `not-a-transaction`.
+   * transaction of your ORM. With a joined client, it joins a handler's transaction, and elsewhere commits by itself.
+   * Rejects with `invalid-effect`, `effect-conflict` or `not-a-transaction`.
    */
   send(tx: unknown, effect: Omit<EffectInput, keyof Addressed> & Effects): Promise<SentEffect>;
   /** Stores many effects at once. If it rejects, roll back, because some of them may be stored. */
@@ -40,12 +42,15 @@ export function consumerOutbox(definition: ConsumerDefinition, log: () => Log): 
   // At the first call, because a build may import the definition without its secrets.
   const calls = (): OutboxCalls => (made ??= callsOf(definition, log()));
   return {
-    send: async (tx, effect) => calls().send(tx, effect),
-    sendAll: async (tx, effects) => calls().sendAll(tx, effects),
-    cancel: async (tx, effect) => calls().cancel(tx, effect),
-    replace: async (tx, effect) => calls().replace(tx, effect),
+    send: async (tx, effect) => within(tx, (own) => calls().send(own, effect)),
+    sendAll: async (tx, effects) => within(tx, (own) => calls().sendAll(own, effects)),
+    cancel: async (tx, effect) => within(tx, (own) => calls().cancel(own, effect)),
+    replace: async (tx, effect) => within(tx, (own) => calls().replace(own, effect)),
   };
 }
+
+const within = <Result>(tx: unknown, call: (tx: unknown) => Promise<Result>): Promise<Result> =>
+  isJoinedClient(tx) ? inTransactionOf(tx, call) : call(tx);
 
 function callsOf(definition: ConsumerDefinition, log: Log): OutboxCalls {
   const { name, outbox, pool, prepare } = definition;

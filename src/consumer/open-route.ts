@@ -107,6 +107,7 @@ export class OpenRoute {
       handler,
       log,
       hasNeighbours,
+      takesWebhooks: definition.webhook !== undefined,
       sharesIds: parts.eventsWithIds.includes(eventsOf(definition) ?? ""),
       checkEffect,
       watch,

@@ -8,6 +8,7 @@ import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { pastHandlers } from "../store/past-handlers.ts";
 import type { Store } from "../store/store.ts";
 import { within } from "../util/within.ts";
+import { isJoinedClient } from "../orm/joined-client.ts";
 import { roomOf, type RoomOfRoute } from "./calls/pool-room.ts";
 import { createWebhookQueue } from "./stored-webhooks/webhook-queue.ts";
 import { webhooksOf } from "./stored-webhooks/webhooks-in-hand.ts";
@@ -76,6 +77,7 @@ export function buildInbox(options: AnyOptions, { limits, routing, share = unsha
     roomOf(own, share, {
       route: routeIn(options),
       lanes,
+      isGuest: lanes === undefined && routeIn(options)?.takesWebhooks === true && isJoinedClient(options.orm),
       reserved: webhooksOf(share).connectionsIn(own.driver),
     });
   const wanted = isRoute ? share("wanted keys", () => new WantedKeys()) : undefined;

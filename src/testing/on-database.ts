@@ -5,6 +5,7 @@ import type { AnyPool } from "../consumer/definition.ts";
 import { Closers } from "../consumer/setup.ts";
 import { ignore, InboxError, invalidOption } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
+import { isJoinedClient } from "../orm/joined-client.ts";
 import { isJoined } from "../orm/joined-mark.ts";
 import { kindOf } from "../orm/orm.ts";
 import { shapeOf } from "../store/drivers/shapes.ts";
@@ -15,6 +16,9 @@ export interface OnDatabase<Name extends string = string> {
   readonly consumer: Consumer<Name>;
   readonly close: () => Promise<unknown>;
 }
+
+const pointAdvice = "Give its client kit.url before you import it.";
+const ormAdvice = "Its function orm must use the pool or the URL that it gets: (pool, { url }) => ….";
 
 /** Throws `invalid-option` unless `defineConsumer` has made the value. */
 export function checkDeclared(consumer: unknown): void {
@@ -52,11 +56,11 @@ export async function onDatabase<Name extends string>(
         throw invalidOption(
           `The consumer ${showValue(name)} has a fixed client of postgres.js, so a test would change your own database. Make pool a function: (url) => postgres(url).`,
         );
-      await prove((pool = makePool), "Give its client kit.url before you import it.");
-    }
+      await prove((pool = makePool), pointAdvice);
+    } else (makePool as Pool).on("error", ignore);
     const orm = await makeOrm?.(pool as never, { url, onClose: closers.add });
-    if (orm !== undefined)
-      await prove(orm, "Its function orm must use the pool or the URL that it gets: (pool, { url }) => ….");
+    if (isJoinedClient(orm)) outlastDatabase(orm, closers, makesPool(makePool));
+    if (orm !== undefined) await prove(orm, isJoinedClient(orm) ? pointAdvice : ormAdvice);
     const consumer = given.with({ url, pool, orm });
     closers.add(() => consumer.close());
     return { consumer, close };
@@ -64,6 +68,15 @@ export async function onDatabase<Name extends string>(
     await close();
     throw error;
   }
+}
+
+/** The application's own client is still connected when the database is dropped. The test may end it later, and `pg` allows that only once. */
+function outlastDatabase(orm: unknown, closers: Closers, hasOwnPool: boolean): void {
+  const { $client: pool, destroy } = orm as { $client?: unknown; destroy?: () => Promise<void> };
+  if (pool !== undefined && shapeOf(pool) === "pg pool") (pool as Pool).on("error", ignore);
+  // The pool of Knex would keep the process alive, and Kysely does not show its pool.
+  const name = kindOf(orm)?.name;
+  if (name === "Knex" || (name === "Kysely" && hasOwnPool)) closers.add(() => destroy!.call(orm));
 }
 
 /** Rejects unless a pool or an ORM is connected to this database. The statement fails elsewhere, because each client returns rows in its own way. */

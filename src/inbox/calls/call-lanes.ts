@@ -20,7 +20,8 @@ export interface Entry {
 /** A message that waits for its key says who has the key when it gives up, so it must give up first. */
 const spareMs = 1_000;
 
-const noCaller = new AsyncResource("transactional-inbox");
+/** It holds nothing open. Jest would report it as an open handle until it is destroyed. */
+const noCaller = new AsyncResource("transactional-inbox").emitDestroy();
 
 /** What a single message waits for. `free`: only for a connection. `limited`: for the route's `LaneLimit` too. `shared`: for a lane, where it may find company. */
 export type LaneUse = "free" | "limited" | "shared";

@@ -6,6 +6,7 @@ import type { Share } from "../share.ts";
 /** The transactions of one route. */
 interface Use {
   readonly lanes: number;
+  readonly isGuest: boolean;
   count: number;
   readonly waiting: (() => void)[];
 }
@@ -25,6 +26,8 @@ interface Needs {
   readonly lanes: number | undefined;
   /** How many connections should stay free for storing. */
   readonly reserved: number;
+  /** Whether the route must leave a part of the pool to the application. */
+  readonly isGuest: boolean;
 }
 
 /** A pool of this size has nothing to spare. */
@@ -34,24 +37,26 @@ const tinyPool = 2;
 export function roomOf(
   store: Store,
   share: Share,
-  { route, lanes, reserved }: Needs,
+  { route, lanes, reserved, isGuest }: Needs,
 ): RoomOfRoute | undefined {
   const { maxConnections = 0 } = store.driver;
   const forStoring = maxConnections > tinyPool ? reserved : 0;
-  if (route?.hasNeighbours !== true && forStoring === 0) return undefined;
+  if (route?.hasNeighbours !== true && forStoring === 0 && !isGuest) return undefined;
   const last = LastConnection.of(store);
-  return share("pool room", () => new PoolRoom(() => last.usable, forStoring)).add(lanes ?? 1);
+  return share("pool room", () => new PoolRoom(() => last.usable, forStoring)).add(lanes ?? 1, isGuest);
 }
 
 /**
  * Keeps the transactions of one route from filling the pool of a consumer. A stall cannot be seen before it has taken its connections, so
- * some always stay free: one for each route that has none now, up to a quarter of the pool.
+ * some always stay free: one for each route that has none now, up to a quarter of the pool. Routes that are guests together leave
+ * a quarter of it to the application.
  */
 class PoolRoom {
   readonly #size: () => number | undefined;
   readonly #forStoring: number;
   readonly #uses: Use[] = [];
   #count = 0;
+  #ofGuests = 0;
 
   /** `size`: the connections of the pool, if that is known. `forStoring`: how many of them no transaction gets. */
   constructor(size: () => number | undefined, forStoring: number) {
@@ -60,8 +65,8 @@ class PoolRoom {
   }
 
   /** Adds a route. For its first `lanes` connections, it leaves only the connection for storing. */
-  add(lanes: number): RoomOfRoute {
-    const use: Use = { lanes, count: 0, waiting: [] };
+  add(lanes: number, isGuest: boolean): RoomOfRoute {
+    const use: Use = { lanes, isGuest, count: 0, waiting: [] };
     this.#uses.push(use);
     const isFree = (): boolean => use.waiting.length === 0 && this.#allows(use);
     const uses = this.#uses;
@@ -88,6 +93,7 @@ class PoolRoom {
 
   #allows(use: Use): boolean {
     const size = this.#size() ?? Infinity;
+    if (use.isGuest && this.#ofGuests >= Math.max(1, Math.floor((3 * size) / 4))) return false;
     const free = size - this.#forStoring - this.#count;
     if (use.count < use.lanes || size <= tinyPool) return free > 0 || this.#forStoring === 0;
     let idle = 0;
@@ -98,6 +104,7 @@ class PoolRoom {
   #note(use: Use, change: number): void {
     use.count += change;
     this.#count += change;
+    if (use.isGuest) this.#ofGuests += change;
   }
 
   /** The route with the fewest transactions goes first. */

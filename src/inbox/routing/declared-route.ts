@@ -17,6 +17,7 @@ export interface DeclaredRoute {
   readonly log: Log;
   /** Whether the consumer has other routes, whose messages may be next in the line of a key. */
   readonly hasNeighbours: boolean;
+  readonly takesWebhooks?: boolean;
   /** Whether a route with `ids()` has the same sender, and so may get the same events. */
   readonly sharesIds?: boolean;
   readonly checkEffect: EffectCheck;

@@ -1,0 +1,86 @@
+// Rule: the inbox is a guest in an application whose client is joined.
+import assert from "node:assert/strict";
+import test from "node:test";
+import {
+  createAdmin,
+  defineConsumer,
+  sent,
+  type Consumer,
+  type ConsumerDefinition,
+} from "../../../src/index.ts";
+import { joined } from "../../../src/joined.ts";
+import { github } from "../../../src/senders.ts";
+import { onTestEnd, type Scope } from "../../support/cleanup.ts";
+import { keepLog } from "../../support/log.ts";
+import { gate, until } from "../../support/wait.ts";
+import { clients, poolSize } from "./clients.ts";
+import { messageOf, openScene, type Scene } from "./scene.ts";
+
+function consumerIn(
+  t: Scope,
+  { pool, orm, schema }: Scene,
+  definition: Pick<ConsumerDefinition, "routes" | "destinations">,
+) {
+  const consumer = (defineConsumer as (given: ConsumerDefinition) => Consumer)({
+    name: "shop",
+    pool,
+    orm: () => orm,
+    schema,
+    logger: keepLog().logger,
+    ...definition,
+  });
+  onTestEnd(t, () => consumer.close());
+  return consumer;
+}
+
+const webhookOf = (id: string) =>
+  new Request("http://127.0.0.1/webhooks/events", {
+    method: "POST",
+    body: "{}",
+    headers: { "content-type": "application/json", "x-github-delivery": id, "x-github-event": "push" },
+  });
+
+for (const name of Object.keys(clients)) {
+  test(`${name}: pages are answered while every webhook waits for a vendor`, async (t) => {
+    const scene = await openScene(t, name, joined);
+    const vendor = gate();
+    let calls = 0;
+    async function handler({ id }: { id: string }) {
+      if (id !== "first") await (calls++, vendor.opened);
+      await scene.write(id);
+    }
+    const { fetch } = consumerIn(t, scene, {
+      routes: { events: { webhook: github({ verify: false }), handler } },
+    }).route("events");
+    await fetch(webhookOf("first"));
+    const responses = Promise.all(Array.from({ length: 2 * poolSize }, (_, n) => fetch(webhookOf(`w${n}`))));
+    await until(() => calls >= poolSize - 1);
+    for (let page = 0; page < 20 && calls < poolSize; page++) assert.equal(await scene.has("first"), true);
+    const held = calls;
+    vendor.open();
+    await responses;
+    assert.deepEqual([held, (await scene.takeRows()).length], [poolSize - 1, 2 * poolSize + 1]);
+  });
+
+  test(`${name}: an effect through the joined client commits with the handler, and elsewhere by itself`, async (t) => {
+    const scene = await openScene(t, name, joined);
+    const request = (id: string) =>
+      consumer.outbox.send(scene.orm, { destination: "jobs", id, json: {} } as never);
+    async function handler({ id }: { id: string }): Promise<void> {
+      await Promise.all([request(id), scene.write(id), request(`${id} too`)]);
+      if (id === "failed") throw new Error("no");
+    }
+    const consumer = consumerIn(t, scene, {
+      routes: { events: { handler } },
+      destinations: { jobs: { deliver: () => sent() } },
+    });
+    for (const id of ["applied", "failed"]) await consumer.route("events").process(messageOf(id));
+    await request("of a page");
+    const waiting = await createAdmin({ store: await consumer.store() }).listWaiting({ destination: "jobs" });
+    assert.deepEqual(waiting.map(({ messageId }) => messageId).sort(), [
+      "applied",
+      "applied too",
+      "of a page",
+    ]);
+  });
+}
