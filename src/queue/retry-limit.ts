@@ -57,7 +57,7 @@ const unlimited = 1_024;
 const mostGroups = 1_000;
 const mostCauses = 10_000;
 const mostShares = 10_000;
-/** For so long after a success, a tenant goes by its own room alone. */
+/** For so long after a success, a tenant goes by its own room alone, unless it has a slow failure. */
 const provenMs = 5_000;
 /** The part of the lanes that probes may use. */
 const probeShare = 1 / 4;
@@ -157,6 +157,7 @@ export class RetryLimit {
       return;
     }
     group.room = this.#roomAfter(group, run);
+    if (run.tookMs >= slowMs) share.appliedAt = -Infinity;
     if (!isProven) share.room = Math.min(share.room, group.room);
     // With few lanes, or with lanes that are needed, even the probes are too many.
     if (run.wasInTheWay) this.#nextProbeAt = Math.max(this.#nextProbeAt, this.#now() + run.tookMs);

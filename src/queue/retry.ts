@@ -16,7 +16,7 @@ export interface RetryOptions {
   readonly maxAttempts?: number | undefined;
   /**
    * How long after its first failed attempt a message may still be tried again, in milliseconds. The next
-   * failure sends it to quarantine. Default: no limit. It also ends the retries of HTTP calls that time out.
+   * failure sends it to quarantine. Default: no limit. It also ends the retries of HTTP calls that time out or get 429.
    */
   readonly maxElapsedMs?: number | undefined;
   /**

@@ -119,12 +119,12 @@ export class EffectsInHand {
     this.#lastCallMs = tookMs;
     recipient?.ended(tookMs, !isAgain(given));
     // The pause limits the calls of a destination that is down, so a quick failure needs no limit here.
-    const end = isAgain(given) ? "own" : "applied";
+    const pause = recipient?.pause ?? this.#parts.pause;
+    const end = !isAgain(given) ? "applied" : pause.isPartial ? "outside" : "own";
     this.#parts.retryLimit.ran(taken.position, { end, tookMs, wasInTheWay: this.#parts.isWanted() });
     if (isAgain(given))
       this.#parts.retryLimit.failed(taken.digest, `${given.status} ${causeName(given.error)}`);
     const answer = recipient === undefined ? given : withShortPause(given);
-    const pause = recipient?.pause ?? this.#parts.pause;
     const destination = settings.name;
     toChannel("transactional-inbox:relay:answered", { destination, effect: taken, answer: kindOf(answer) });
     publish("relay-answered", { destination, id: taken.id, answer: kindOf(answer) });

@@ -52,3 +52,19 @@ export function answerOfError(error: unknown): Answer {
   }
   return unproven(again(thrown));
 }
+
+const ownTimeouts = new WeakSet<object>();
+
+/** The error for a call that has taken longer than its destination's `timeoutMs`. */
+export function noAnswerIn(timeoutMs: number): Error {
+  const error = new Error(`The destination did not answer in ${timeoutMs} ms.`);
+  ownTimeouts.add(error);
+  return error;
+}
+
+/** Whether a call has failed because its time was over. */
+export const isTimeout = (error: unknown): boolean =>
+  ownTimeouts.has(error as object) ||
+  [...causes(error)].some((link) =>
+    /TIMED?OUT/i.test(`${codeOf(link)} ${link instanceof Error ? link.name : ""}`),
+  );

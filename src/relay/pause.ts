@@ -6,6 +6,7 @@ import { RecentTimeouts, type TimeoutTimes } from "../queue/recent-timeouts.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { delayAfter, type Delays } from "../util/back-off.ts";
 import type { Again } from "./answer.ts";
+import { isTimeout } from "./failure.ts";
 
 export const firstPauseMs = 1_000;
 
@@ -14,7 +15,7 @@ const longestBetweenRoundsMs = 3_000;
 
 /** The failures of so many tenants pause no destination, if it has accepted an effect of another one within `provenMs`. */
 const fewTenants = 3;
-const provenMs = 300_000;
+const provenMs = 60_000;
 
 /** What a pause needs to know about an effect. */
 export type Tried = Pick<TakenMessage, "digest" | "attempts" | "deferrals"> &
@@ -62,6 +63,8 @@ export class Pause implements Learner {
   /** Whose effect was accepted last, and whose have failed since. */
   #accepted: { readonly tenant: string | undefined; readonly at: number } | undefined;
   readonly #failing = new Set<string | undefined>();
+  /** Whether a pause is due, but the failures may be those of a few tenants. Their retries need another limit then. */
+  isPartial = false;
   readonly #pauseAfter: number;
   readonly #delays: Delays;
   /** `undefined` while there is no pause. */
@@ -107,6 +110,7 @@ export class Pause implements Learner {
   /** The destination accepted or refused an effect. Returns true if that ends a pause. */
   answered({ digest, tenant }: Tried, now: number): boolean {
     this.#accepted = { tenant, at: now };
+    this.isPartial = false;
     if (this.#failing.size > 0) this.#failing.clear();
     this.#breaker.succeeded(digest);
     // Such a call began before the destination asked for the pause.
@@ -131,10 +135,10 @@ export class Pause implements Learner {
     const counts = !isOpen && (answer.fault === "effect" || (followsSuccess && !isFresh(taken)));
     if (answer.pauseMs !== undefined) return { counts, pausedForMs: this.#ask(now, answer.pauseMs) };
     // Calls that were running when the pause began say nothing new.
-    const pauses =
-      this.#beganAt === undefined
-        ? isNew && isOpen && !this.#isOfFewTenants(now)
-        : startedAt >= this.#beganAt;
+    const isDue =
+      this.#beganAt === undefined ? (isNew || this.isPartial) && isOpen : startedAt >= this.#beganAt;
+    this.isPartial = isDue && !this.isOn && this.#isOfFewTenants(now);
+    const pauses = isDue && !this.isPartial;
     if (!pauses) return { counts, pausedForMs: undefined };
     // An effect that fails again may be bad itself, so it does not keep new ones waiting.
     if (!isFresh(taken)) return { counts, pausedForMs: this.#lengthen(now) };
@@ -146,6 +150,7 @@ export class Pause implements Learner {
     if (status === 429 || isRateLimited(error)) return true;
     if (status !== undefined || fault === "effect") return false;
     if ([...causes(error)].some((link) => hasCode(link, "ECONNREFUSED"))) return true;
+    if (!isTimeout(error)) return false;
     this.#timeouts.note(digest, now);
     return !this.#timeouts.isLone(digest, now);
   }

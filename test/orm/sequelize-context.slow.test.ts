@@ -32,7 +32,7 @@ test("after a rollback, Sequelize refuses only the calls that would have joined 
 
   const allWork = Array<string>(4).fill("fulfilled");
   assert.deepEqual(await lateCalls("without a context", true), allWork);
-  Sequelize.useCLS((await clsNamespace()) as never);
+  Sequelize.useCLS(await clsNamespace());
   assert.deepEqual(await lateCalls("committed", false), allWork);
   assert.deepEqual(await lateCalls("rolled back", true), allWork.with(0, "rejected"));
 });
@@ -40,7 +40,7 @@ test("after a rollback, Sequelize refuses only the calls that would have joined 
 test("a running or committed handler may leave Sequelize's context", async (t) => {
   const { inbox, orm, balance } = await testOrm(t, "Sequelize");
   const namespace = await clsNamespace();
-  Sequelize.useCLS(namespace as never);
+  Sequelize.useCLS(namespace);
   let later: Promise<unknown> | undefined;
   const { outcome } = await inbox.process(message("m"), async (_, { db }) => {
     later = new Promise((committed) => (db as Transaction).afterCommit(committed)).then(() =>

@@ -19,10 +19,21 @@ export async function judgeTimeout(context: LaneContext, item: Item, failure: Fa
   if (settings.retry.hasStatedAttempts) return { ...failure, counts: true };
   const { digest, producer } = item;
   const appliedAgoMs = performance.now() - (await breakers.timedOut(item));
-  const { maxElapsedMs } = settings.retry.counted;
-  if (maxElapsedMs < Infinity && (await sinceFirstTimeout(store, name.consumer, item)) >= maxElapsedMs)
-    return { ...failure, counts: true, isProvenOwn: true, isOutOfTime: true };
+  const inTime = await judgeElapsed(context, item, failure);
+  if (inTime !== failure) return inTime;
   if (appliedAgoMs === Infinity) return failure;
   const timeouts = await recordLoneTimeout(store, name.consumer, { digest, producer, appliedAgoMs });
   return timeouts > freeTimeouts ? { ...failure, counts: true, isProvenOwn: true } : failure;
+}
+
+/** Ends the retries after timeouts and 429 at a stated `maxElapsedMs`, although they use no attempts. Rejects if the store does. */
+export async function judgeElapsed(
+  { store, name, settings }: LaneContext,
+  item: Item,
+  failure: Failure,
+): Promise<Failure> {
+  const { maxElapsedMs } = settings.retry.counted;
+  const isOver =
+    maxElapsedMs < Infinity && (await sinceFirstTimeout(store, name.consumer, item)) >= maxElapsedMs;
+  return isOver ? { ...failure, counts: true, isProvenOwn: true, isOutOfTime: true } : failure;
 }

@@ -191,7 +191,7 @@ const failed = (context: LaneContext, failure: unknown): DryRunAnswer => ({
 /** A timeout uses an attempt if the program has stated `maxAttempts`. */
 function classOf({ settings }: LaneContext, failure: unknown): ErrorClass {
   const kind = kindOfFailure(failure, settings);
-  if (kind !== "timeout") return kind;
+  if (kind !== "timeout" && kind !== "rate-limit") return kind;
   return settings.retry.hasStatedAttempts ? "failure" : "environment";
 }
 

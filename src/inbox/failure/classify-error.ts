@@ -44,13 +44,13 @@ const ownEnvironments = new Set([
   "handler-missing",
 ]);
 
-/** An error's class, or `timeout` for a request that got no answer in time. That may be an outage, or the fault of its message. */
-export type ErrorKind = ErrorClass | "timeout";
+/** An error's class, or `timeout` for a request that got no answer in time. That may be an outage, or the fault of its message. `rate-limit`: see `kindOfFailure`. */
+export type ErrorKind = ErrorClass | "timeout" | "rate-limit";
 
 /** Returns the class of an error by itself. A timeout counts as `environment`, until `judgeTimeout` knows better. */
 export function classifyError(error: unknown, classifier?: ErrorClassifier): ErrorClass {
   const kind = kindOfError(error, classifier);
-  return kind === "timeout" ? "environment" : kind;
+  return kind === "timeout" || kind === "rate-limit" ? "environment" : kind;
 }
 
 /** Returns the kind of a handler's error. A call that a service answers with 429 is an outage, unless the program has stated `maxAttempts`. */
@@ -59,14 +59,14 @@ export function kindOfFailure(
   settings: Pick<InboxSettings, "classifyError" | "retry">,
 ): ErrorKind {
   const isLimited = !settings.retry.hasStatedAttempts && !(error instanceof Refused) && isRateLimited(error);
-  return kindOfError(error, settings.classifyError, isLimited ? "environment" : "failure");
+  return kindOfError(error, settings.classifyError, isLimited ? "rate-limit" : "failure");
 }
 
 /** Looks through the error's causes, because an ORM wraps the driver's error. The outermost known one decides. */
 export function kindOfError(
   error: unknown,
   classifier?: ErrorClassifier,
-  otherwise: ErrorClass = "failure",
+  otherwise: ErrorKind = "failure",
 ): ErrorKind {
   const own = classifier && ask(classifier, error);
   if (own !== undefined) return own;

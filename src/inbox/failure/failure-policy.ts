@@ -12,7 +12,7 @@ export interface Failure {
   readonly counts: boolean;
   /** Whether it is known not to be an outage, so that the breaker must not spare it. */
   readonly isProvenOwn?: boolean;
-  /** Whether it has kept timing out for all of `maxElapsedMs`. */
+  /** Whether it has kept timing out, or getting 429, for all of `maxElapsedMs`. */
   readonly isOutOfTime?: boolean;
   /** Whether trying again cannot help. */
   readonly permanent: boolean;

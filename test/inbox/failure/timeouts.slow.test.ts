@@ -90,6 +90,11 @@ test("429 from a service uses no attempt, unless attempts are stated or it is th
     assert.equal(await attemptsAfter(new Error("wrapped", { cause: withStatus(fields) })), undefined);
     assert.equal(await attemptsAfter(withStatus(fields), inboxWith({ retry: { maxAttempts: 3 } })), 1);
   }
+  const limited = inboxWith({ retry: { maxElapsedMs: 0 } });
+  const { outcome } = await limited.process(message("late"), () =>
+    Promise.reject(withStatus({ status: 429 })),
+  );
+  assert.equal(outcome, "rejected");
   for (const own of [
     new Response(null, { status: 429 }),
     withStatus({ status: 429, expose: true }),

@@ -64,8 +64,7 @@ for (const name of Object.keys(clients)) {
 
   test(`${name}: an effect through the joined client commits with the handler, and elsewhere by itself`, async (t) => {
     const scene = await openScene(t, name, joined);
-    const request = (id: string) =>
-      consumer.outbox.send(scene.orm, { destination: "jobs", id, json: {} } as never);
+    const request = (id: string) => consumer.outbox.send(scene.orm, { destination: "jobs", id, json: {} });
     async function handler({ id }: { id: string }): Promise<void> {
       await Promise.all([request(id), scene.write(id), request(`${id} too`)]);
       if (id === "failed") throw new Error("no");

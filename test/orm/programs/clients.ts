@@ -176,7 +176,7 @@ const openers = {
     const global = joinedIf(settings, sqlOf(settings.url));
     const write = (sql: Sql, id: string) => sql`insert into account (id) values (${id})`;
     const transaction = (sql: Sql & { savepoint?: Sql["begin"] }, work: (own: Sql) => unknown) =>
-      (sql.savepoint ?? sql.begin)(work as never) as Promise<unknown>;
+      (sql.savepoint ?? sql.begin)<unknown>(work as never);
     return {
       options: { pool: global, orm: () => global },
       global,
@@ -310,7 +310,7 @@ const openers = {
   async sequelize({ url, joins }): Promise<Client<Transaction>> {
     const namespace = joins && (await clsNamespace());
     // `useCLS` holds for all clients of a process, and cannot be turned off.
-    if (namespace) Sequelize.useCLS(namespace as never);
+    if (namespace) Sequelize.useCLS(namespace);
     else Reflect.deleteProperty(Sequelize, "_cls");
     const define = { timestamps: false, freezeTableName: true };
     const orm = new Sequelize(url, { logging: false, pool: { max: poolSize }, define });
