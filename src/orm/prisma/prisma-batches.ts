@@ -7,7 +7,7 @@ interface Request {
   readonly transaction?: { readonly id?: string } | undefined;
 }
 
-/** An SQL error has aborted the transaction. Later calls get the same error, because their own could hide it from the handler. */
+/** An SQL error has aborted the transaction. Later calls would only fail too, and could hide that error from the handler. */
 const isSqlError = (answer: unknown): boolean =>
   answer instanceof Error &&
   (answer.name === "DriverAdapterError" ||
@@ -24,8 +24,8 @@ export function finishBatches(loader: object | undefined, isOurs: (id: string | 
       const answers = await send(requests);
       if (!Array.isArray(answers)) return answers;
       for (const request of requests.slice(answers.length)) {
-        const last: unknown = answers.at(-1);
-        const next = isSqlError(last) ? last : await send([request]).catch((error: unknown) => error);
+        if (isSqlError(answers.at(-1))) break;
+        const next = await send([request]).catch((error: unknown) => error);
         answers.push(Array.isArray(next) ? next[0] : next);
       }
       return answers;
