@@ -97,6 +97,13 @@ export const workloads: Readonly<Record<string, Workload>> = {
       { name: `${orm}, db`, program: "orm-inbox", orm },
     ]),
   },
+  "joined-prisma": {
+    ...usual,
+    title: "three statements through a joined client of Prisma, for --against",
+    optional: true,
+    turnSize: 600,
+    sides: [{ name: "Prisma, joined", program: "orm-inbox", orm: "Prisma", joined: true }],
+  },
   protections: {
     ...usual,
     title: "one returned update with each protection, in shared transactions",
