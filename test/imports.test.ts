@@ -31,6 +31,15 @@ test("a service that consumes loads no command line and no local PostgreSQL", as
   }
 });
 
+test("the entry point that every page imports loads no engine", async () => {
+  const { sources, packages, bytes } = await loadedBy(["joined"]);
+  assert.deepEqual(
+    [sources.filter((path) => !/^src\/(?:orm|util|errors|joined)\b/.test(path)), packages],
+    [[], []],
+  );
+  assert.ok(bytes < 50_000, `${bytes} bytes`);
+});
+
 test("in the package's build, the entry point that every page imports loads no engine", async () => {
   const modules = new Map((await buildModules(root)).map(({ path, code }) => [path, code]));
   const loaded = new Set(["joined.js"]);

@@ -105,6 +105,21 @@ const cases: Record<string, (scene: Scene, calls: Calls) => Promise<void>> = {
     assert.deepEqual(await takeRows(), [..."ac"]);
   },
 
+  async "a rollback that undoes a neighbour's write fails the message"({
+    handle,
+    write,
+    transaction,
+    takeRows,
+  }) {
+    const outcome = await handle(async () => {
+      const begun = gate();
+      const payment = begun.opened.then(() => write("payment"));
+      await transaction(async () => (begun.open(), await payment, fail())).catch(ignore);
+    });
+    assert.match(outcome, /undid a write/);
+    assert.deepEqual(await takeRows(), []);
+  },
+
   async "a transaction never gets less isolation than it asks for"({ handle, transaction, takeRows }) {
     const handler = () => transaction(async (inside) => inside("a"), true).then(ignore, ignore);
     assert.match(await handle(handler), /Give the route isolation: "serializable"/);

@@ -38,11 +38,48 @@ for (const name of ["Prisma 7", "Prisma 6"])
   for (const isJoined of [false, true]) {
     const client = isJoined ? `${name}, joined` : name;
 
+    for (const other of ["a", "missing"])
+      test(`${client}: a failed handler leaves no related row, beside an update of "${other}"`, async (t) => {
+        const result = await play(t, name, isJoined, (db) =>
+          Promise.all([
+            readMissing(db),
+            credit(db, other),
+            db.account.update({ where: { id: "b" }, data: { transfers: { create: { id: "transfer" } } } }),
+          ]),
+        );
+        assert.deepEqual(result, ["failed"]);
+      });
+
     test(`${client}: a rollback in SQL undoes the calls before it, and none after it`, async (t) => {
       const result = await play(t, name, isJoined, async (db) => {
         await db.$executeRawUnsafe("savepoint own");
         await Promise.all([...creditAll(db), readMissing(db)]).catch(ignore);
         await Promise.all([db.$executeRawUnsafe("rollback to own"), credit(db, "z")]);
+      });
+      assert.deepEqual(result, ["applied", "z"]);
+    });
+
+    if (name === "Prisma 6" && !isJoined) continue;
+
+    test(`${client}: a failed $transaction undoes its open calls`, async (t) => {
+      const result = await play(t, name, isJoined, async (db) => {
+        await db.$transaction((tx) => Promise.all([...creditAll(tx), readMissing(tx)])).catch(ignore);
+        await credit(db, "z");
+      });
+      assert.deepEqual(result, ["applied", "z"]);
+    });
+
+    test(`${client}: a branch that reads and then writes leaves nothing after its $transaction fails`, async (t) => {
+      const result = await play(t, name, isJoined, async (db) => {
+        let branches: Promise<unknown>[] = [];
+        await db
+          .$transaction((tx) => {
+            branches = [credit(tx, "missing").then(), tx.account.findFirst({}).then(() => credit(tx, "a"))];
+            return Promise.all(branches);
+          })
+          .catch(ignore);
+        await Promise.allSettled(branches);
+        await credit(db, "z");
       });
       assert.deepEqual(result, ["applied", "z"]);
     });
