@@ -42,14 +42,14 @@ export function consumerOutbox(definition: ConsumerDefinition, log: () => Log): 
   // At the first call, because a build may import the definition without its secrets.
   const calls = (): OutboxCalls => (made ??= callsOf(definition, log()));
   return {
-    send: async (tx, effect) => within(tx, (own) => calls().send(own, effect)),
-    sendAll: async (tx, effects) => within(tx, (own) => calls().sendAll(own, effects)),
-    cancel: async (tx, effect) => within(tx, (own) => calls().cancel(own, effect)),
-    replace: async (tx, effect) => within(tx, (own) => calls().replace(own, effect)),
+    send: async (tx, effect) => callIn(tx, (own) => calls().send(own, effect)),
+    sendAll: async (tx, effects) => callIn(tx, (own) => calls().sendAll(own, effects)),
+    cancel: async (tx, effect) => callIn(tx, (own) => calls().cancel(own, effect)),
+    replace: async (tx, effect) => callIn(tx, (own) => calls().replace(own, effect)),
   };
 }
 
-const within = <Result>(tx: unknown, call: (tx: unknown) => Promise<Result>): Promise<Result> =>
+const callIn = <Result>(tx: unknown, call: (tx: unknown) => Promise<Result>): Promise<Result> =>
   isJoinedClient(tx) ? inTransactionOf(tx, call) : call(tx);
 
 function callsOf(definition: ConsumerDefinition, log: Log): OutboxCalls {

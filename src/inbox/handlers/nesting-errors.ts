@@ -1,4 +1,4 @@
-// What a handler is told if its nested transactions cannot commit as they have reported.
+// The errors for a handler whose nested transactions cannot commit as they have reported.
 import { InboxError } from "../../errors.ts";
 
 /** A rollback has undone another task's write. */

@@ -3,7 +3,7 @@ import { isRejected, type Received } from "../../message/message.ts";
 
 /** What a waiting request takes besides its body, which may be held as bytes and as parsed JSON. */
 const requestBytes = 24 * 1024;
-/** A burst that moves on is no risk. */
+/** A short burst may exceed the limit, because its requests soon free their memory. */
 const longestMs = 5_000;
 
 interface Held {
