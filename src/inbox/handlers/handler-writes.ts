@@ -11,6 +11,8 @@ export interface Write {
   /** Whether its task was undone by then. */
   readonly isLate: boolean;
   answeredAt: number;
+  /** It has failed without an SQL error. One call of Prisma can do that halfway, so it must still be undone with its transaction. */
+  hasFailed?: boolean;
   undoneBy?: Rollback;
 }
 
@@ -31,6 +33,8 @@ export type Mismatch = "lost" | "not-undone" | "unfinished";
 export class HandlerWrites {
   #tick = 0;
   #hasSavepoints = false;
+  #hasFailedAfterLoss = false;
+  #undoneAtLastError = 0;
   /** The writes that have succeeded, in the order of their answers. */
   readonly #kept: Write[] = [];
   readonly #undone: Write[] = [];
@@ -56,6 +60,12 @@ export class HandlerWrites {
     (write.undoneBy === undefined ? this.#kept : this.#undone).push(write);
   }
 
+  /** A statement has failed. The reason may be a write that is lost, so that loss counts even if its transaction now rolls back. */
+  aborted(): void {
+    this.#hasFailedAfterLoss ||= this.#undone.slice(this.#undoneAtLastError).some(isLostChange);
+    this.#undoneAtLastError = this.#undone.length;
+  }
+
   /** Call it in the task that sends a text with commands for savepoints. */
   controls(): Write {
     this.#hasSavepoints = true;
@@ -79,7 +89,7 @@ export class HandlerWrites {
 
   /** Call it when the handler has ended. */
   get mismatch(): Mismatch | undefined {
-    if (this.#undone.some((write) => isLost(write) && changes(write))) return "lost";
+    if (this.#hasFailedAfterLoss || this.#undone.some(isLostChange)) return "lost";
     if (this.#kept.some((write) => mustBeGone(write) && changes(write))) return "not-undone";
     const isUnfinished = (write: Write): boolean =>
       anyAround(write.task, ({ isOpen }) => isOpen === true) && !mustBeGone(write);
@@ -137,6 +147,8 @@ function isBeside({ kind, task, sentAt, undoneBy }: Write): boolean {
     undoneBy.savepoint.answeredAt < sentAt
   );
 }
+
+const isLostChange = (write: Write): boolean => write.hasFailed !== true && isLost(write) && changes(write);
 
 function isLost(write: Write): boolean {
   const { owner } = write.undoneBy!;

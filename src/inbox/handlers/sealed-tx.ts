@@ -1,6 +1,6 @@
 import { causes, codeOf, hasCode, ignore, InboxError } from "../../errors.ts";
 import type { Answered, HandlerWatch } from "../../orm/handler-scope.ts";
-import { currentTask, isUndone, undoneError } from "../../orm/handler-task.ts";
+import { currentTask, isUndone, undoneError, type Task } from "../../orm/handler-task.ts";
 import { onlyReads } from "../../orm/only-reads.ts";
 import { changesData } from "../../util/sql-text/statement-kind.ts";
 import type { Log } from "../../observe/log.ts";
@@ -126,6 +126,8 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     }
     // The driver refuses a text that is not a string.
     const { ends, savepoints: use } = controlIn(String(text));
+    // TypeORM ends the whole transaction if nested ones have overlapped, because it miscounts their depth.
+    if (ends && isEndOfNested(currentTask())) throw (this.#fault ??= crossedError());
     if (ends) throw this.refuse(endsTransaction);
     if (use === undefined && this.#isUndone() && !onlyReads(String(text))) throw undoneError();
     // Handlers often give their savepoints the same name. A transaction that an earlier message has aborted would
@@ -160,8 +162,12 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   }
 
   #aborted(error: unknown): void {
+    if (hasCode(error, "25P02")) return;
+    this.#lastAbortedBy = this.#abortedBy ??= error;
+    // A savepoint that another task has taken is no failure that an effect could report.
+    if (hasCode(error, "3B001")) return;
     this.#savepoints?.aborted();
-    if (!hasCode(error, "25P02")) this.#lastAbortedBy = this.#abortedBy ??= error;
+    this.#madeWrites?.aborted();
   }
 
   /** Also fails the message if the handler never sees this error: Knex's `rollback()` resolves. */
@@ -182,6 +188,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return (error) => {
       if (answered !== undefined) answered(error);
       else if (error === undefined) this.#writes.succeeded(write);
+      else if (!isFromServer(error)) this.#writes.succeeded(Object.assign(write, { hasFailed: true }));
       this.#ormAnswered(error);
     };
   }
@@ -333,6 +340,9 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return this.#abortedBy ?? this.#failed;
   }
 }
+
+const isEndOfNested = (task: Task | undefined): boolean =>
+  task?.isOpen === true && task.savepoint !== undefined && task.isInCallback !== true;
 
 /** ORMs give the values of a query object beside it. */
 const queryObject = (text: string | Statement, values: readonly unknown[] | undefined): Statement =>

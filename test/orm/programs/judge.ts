@@ -31,11 +31,11 @@ function limitOfLoss(call: Call, { calls }: Trace): string | undefined {
   return thingOf(call) !== "row" && calls.some(isRolledBackBeside) ? besideManual : undefined;
 }
 
-function limitOfSurvival(call: Call, undoer: Call, { calls }: Trace): string | undefined {
-  if (undoer.kind === "manual" && thingOf(call) !== "row" && call.began > undoer.bodyEnded!)
-    return besideManual;
+function limitOfSurvival(call: Call, undoer: Call, { calls, endedAt }: Trace): string | undefined {
+  const isUnseen = call.began > undoer.bodyEnded! || undoer.bodyEnded! > endedAt!;
+  if (undoer.kind === "manual" && thingOf(call) !== "row" && isUnseen) return besideManual;
   const isEarlierSqlError = (other: Call): boolean =>
-    other.kind === "duplicate" && other.began < call.began && other.ended! > undoer.began;
+    other.kind === "duplicate" && other.began < call.began && other.ended! > call.within[0]!.began;
   return call.kind === "send" && calls.some(isEarlierSqlError) ? "an effect after an SQL error" : undefined;
 }
 

@@ -64,6 +64,8 @@ const known: Record<ClientName, Record<string, Expected>> = {
     "db process: all[missing, write, relation]": "whole",
     "db process: try{transaction{all[missing, write, write, relation]}}; write": "applied",
     "db process: all[transaction{write}, throw]": "whole",
+    "both process: all[try{wait(200); global.transaction{wait(400); halfway}}, try{transaction{wait(400); throw}}]":
+      /could not end by itself/,
   },
   "prisma-6": { ...ofPrisma, "db process: all[missing, write, relation]": "whole" },
   "drizzle-pg": ofDb,
@@ -76,7 +78,11 @@ const known: Record<ClientName, Record<string, Expected>> = {
     ...byHand("global"),
     "db process: try{manual{send; throw}}; send": "applied",
   },
-  typeorm: ofDb,
+  typeorm: {
+    ...ofDb,
+    "global process: all[try{wait(200); transaction{wait(400); throw}}, try{transaction{wait(400); write; wait(400); try{duplicate}; send}}]":
+      crosses,
+  },
   "mikro-orm": ofDb,
   sequelize: {
     ...ofDb,
