@@ -39,11 +39,14 @@ function limitOfSurvival(call: Call, undoer: Call, { calls, endedAt }: Trace): s
   return call.kind === "send" && calls.some(isEarlierSqlError) ? "an effect after an SQL error" : undefined;
 }
 
+/** A transaction that begins after the commit is the client's own, and has nothing to do with the handler. */
+const isInLaterTransaction = ({ within }: Call, { endedAt }: Trace): boolean =>
+  within.length > 0 && within[0]!.began > endedAt!;
+
 /** Judges one row, effect or callback of the run that was committed. */
 function judgeThing(call: Call, trace: Trace, exists: boolean): Finding | undefined {
   const thing = thingOf(call);
-  // A transaction that begins after the commit is the client's own, and has nothing to do with the handler.
-  if (call.within.length > 0 && call.within[0]!.began > trace.endedAt!) return undefined;
+  if (isInLaterTransaction(call, trace)) return undefined;
   const undoer = call.within.findLast(({ ok }) => ok === false);
   const outlives = (call.ended ?? Infinity) > trace.endedAt!;
   if (undoer !== undefined)
@@ -78,7 +81,8 @@ export function judge(
         if (counts && claim && rows.has(name) && call.ended! < trace.endedAt! && rows.get(name) !== claim)
           findings.push({ kind: "row-in-other-transaction" });
       }
-      if (counts && call.missed && call.within.every(({ ok }) => ok) && rows.has(call.missed.names[0]!))
+      const isJudged = counts && call.within.every(({ ok }) => ok) && !isInLaterTransaction(call, trace);
+      if (isJudged && call.missed && rows.has(call.missed.names[0]!))
         findings.push({ kind: "read-misses-own-write" });
     }
   }
