@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { ignore, InboxError } from "../errors.ts";
-import type { StoreCore } from "../store/connection.ts";
+import { besidePool, type StoreCore } from "../store/connection.ts";
+import { hasWaitedInVain } from "../store/drivers/pool-busy.ts";
 import { decisionFinisher } from "../store/quarantine/finish-decisions.ts";
 import {
   closeWorker,
@@ -167,7 +168,16 @@ export class CrashGuard {
     // A batch that begins while this is on its way needs a heartbeat of its own.
     if (!careful) this.#careful = false;
     const beat = { workerId: this.workerId, queue, leaseMs, careful, health };
-    const { now, diedAt, diedWithSuspectsAt, hasDecisions } = await heartbeat(store, beat, inTransaction);
+    const { now, diedAt, diedWithSuspectsAt, hasDecisions } = await heartbeat(
+      store,
+      beat,
+      inTransaction,
+    ).catch((error: unknown) => {
+      if (store.driver.beside === undefined || !hasWaitedInVain(error)) throw error;
+      // A process whose pool is full is still alive.
+      const beside = besidePool(store);
+      return heartbeat(beside.store, beat).finally(beside.close);
+    });
     this.#careful = careful;
     this.#death = deathAt(diedAt, now);
     this.#deathWithSuspects = deathAt(diedWithSuspectsAt, now);

@@ -6,20 +6,22 @@ import { publish } from "../observe/events.ts";
 import type { Log } from "../observe/log.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { isPoolBusy } from "../store/drivers/pool-busy.ts";
+import { isPoolFull } from "../store/full-pool.ts";
 import { isStoreAway } from "../store/outage.ts";
 
 /** Logs once when the relay's database goes away, and once when it is back. */
 export class StoreWatch {
-  readonly #schema: string;
+  readonly #store: StoreCore;
   readonly #log: Log;
   readonly #locks: LockWatch;
   readonly stuck: StuckWatch;
   /** Why it is away. */
   #outage: string | undefined;
+  #isAsking = false;
   #timers: readonly NodeJS.Timeout[] | undefined;
 
   constructor(store: StoreCore, log: Log, queues: readonly string[]) {
-    this.#schema = store.schema;
+    this.#store = store;
     this.#locks = new LockWatch(store, log);
     this.stuck = new StuckWatch(store, queues, log);
     this.#log = log;
@@ -57,20 +59,30 @@ export class StoreWatch {
       const text = `A statement of the relay failed, and is tried again: ${this.#log.textOf(error)}`;
       return this.#log.repeated("error", `statement ${codeOf(error)}`, text);
     }
-    if (this.away) return;
-    if (isPoolBusy(error)) {
+    if (this.away || this.#isAsking) return;
+    const isFull = isPoolBusy(error) || isPoolFull(this.#store, error);
+    if (typeof isFull === "boolean") return this.#report(error, isFull);
+    this.#isAsking = true;
+    void isFull.then((answer) => {
+      this.#isAsking = false;
+      this.#report(error, answer);
+    });
+  };
+
+  #report(error: unknown, isFull: boolean): void {
+    if (isFull) {
       const text = `The pool is busy. The relay waits for a connection: ${this.#log.textOf(error)}`;
       return this.#log.repeated("warn", "pool busy", text);
     }
     this.#outage = `The database does not answer: ${errorToLog(error)}`;
-    publish("relay-store", { schema: this.#schema, state: "away", error });
+    publish("relay-store", { schema: this.#store.schema, state: "away", error });
     this.#log.warn(`The database does not answer. The relay waits for it: ${this.#log.textOf(error)}`);
-  };
+  }
 
   works(): void {
     if (!this.away) return;
     this.#outage = undefined;
-    publish("relay-store", { schema: this.#schema, state: "back", error: undefined });
+    publish("relay-store", { schema: this.#store.schema, state: "back", error: undefined });
     this.#log.warn("The database is back.");
   }
 }

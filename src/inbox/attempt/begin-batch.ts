@@ -1,6 +1,7 @@
 import { publish } from "../../observe/events.ts";
 import type { BeginOptions, LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { areAllOver } from "../calls/begin-limit.ts";
+import { PoolRoom } from "../calls/pool-room.ts";
 import { isNested } from "../calls/lane-limit.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -8,7 +9,6 @@ import type { Way } from "../sharing/sharing.ts";
 import { lineQuestion } from "../stored-webhooks/give-way.ts";
 import type { Lane } from "../worker/lanes.ts";
 import type { KeyTurn } from "./key-turn.ts";
-import { LastConnection } from "./last-connection.ts";
 import type { TransactionEnd } from "./transaction-end.ts";
 
 /**
@@ -40,14 +40,14 @@ export function beginBatch(
   const workLockTimeoutMs = way.shared ? sharedLockWaitMs : undefined;
   const { limit } = batch[0]!;
   limit?.reached("connecting");
-  const last = LastConnection.of(store);
+  const room = PoolRoom.of(store);
   // A call from a handler is what the last connection is kept for, and a chain has its connection already.
   const mayTakeLast = isNested() || lane?.chain.open === true;
-  const hasRoom = (): boolean => mayTakeLast || last.hasRoom || signal?.aborted === true;
+  const hasRoom = (): boolean => mayTakeLast || room.hasRoom || signal?.aborted === true;
   const isWanted = (): boolean => {
     limit?.reached("connected");
     if (areAllOver(batch) || !hasRoom()) return false;
-    last.count(end);
+    room.count(end);
     return true;
   };
   const options: BeginOptions = {
@@ -64,5 +64,5 @@ export function beginBatch(
     signal,
   };
   if (hasRoom()) return store.begin(name, options);
-  return last.untilRoom(() => !hasRoom() && !areAllOver(batch)).then(() => store.begin(name, options));
+  return room.untilRoom(() => !hasRoom() && !areAllOver(batch)).then(() => store.begin(name, options));
 }

@@ -1,10 +1,22 @@
-import type { Store } from "../../store/store.ts";
-import { LastConnection } from "../attempt/last-connection.ts";
+import { InboxError } from "../../errors.ts";
+import type { Log } from "../../observe/log.ts";
+import { countLockWaiters } from "../../store/lock-waiters.ts";
+import type { LanePool, Store } from "../../store/store.ts";
+import type { TransactionEnd } from "../attempt/transaction-end.ts";
 import type { DeclaredRoute } from "../routing/declared-route.ts";
 import type { Share } from "../share.ts";
 
+/** The routes of one consumer. */
+interface Neighbours {
+  readonly uses: Use[];
+  /** How many connections none of their transactions gets. */
+  readonly forStoring: number;
+  count: number;
+}
+
 /** The transactions of one route. */
 interface Use {
+  readonly neighbours: Neighbours;
   readonly lanes: number;
   readonly isGuest: boolean;
   count: number;
@@ -30,56 +42,82 @@ interface Needs {
   readonly isGuest: boolean;
 }
 
+interface Borrowing {
+  readonly store: Store;
+  readonly log: Log;
+}
+
 /** A pool of this size has nothing to spare. */
 const tinyPool = 2;
+/** If no transaction of a full pool ends for this long, its handlers may be waiting for each other. */
+const stalledMs = 2_000;
+const lookAgainMs = 250;
+const advice = "Use joined(…), or the db or tx that the handler gets.";
 
-/** Returns a route's part of its consumer's pool, or `undefined` if nothing else needs a connection of that pool. */
+const ofPools = new WeakMap<object, PoolRoom>();
+
+/** Returns a route's part of its pool, or `undefined` if nothing else needs a connection of that pool. */
 export function roomOf(
   store: Store,
   share: Share,
-  { route, lanes, reserved, isGuest }: Needs,
+  { route, lanes = 1, reserved, isGuest }: Needs,
 ): RoomOfRoute | undefined {
   const { maxConnections = 0 } = store.driver;
   const forStoring = maxConnections > tinyPool ? reserved : 0;
   if (route?.hasNeighbours !== true && forStoring === 0 && !isGuest) return undefined;
-  const last = LastConnection.of(store);
-  return share("pool room", () => new PoolRoom(() => last.usable, forStoring)).add(lanes ?? 1, isGuest);
+  const neighbours = share<Neighbours>("neighbours", () => ({ uses: [], forStoring, count: 0 }));
+  return PoolRoom.of(store).add({ neighbours, lanes, isGuest, count: 0, waiting: [] });
 }
 
 /**
- * Keeps the transactions of one route from filling the pool of a consumer. A stall cannot be seen before it has taken its connections, so
- * some always stay free: one for each route that has none now, up to a quarter of the pool. Routes that are guests together leave
- * a quarter of it to the application.
+ * Hands out the connections of one pool to the transactions of all its consumers. A stall cannot be seen before it has taken its
+ * connections, so some always stay free:
+ * - a quarter of the pool for the application, from the routes that are its guests;
+ * - one for each route of the same consumer that has none now, up to a quarter of the pool;
+ * - the last one, while a handler asks for a second connection. After a deadlock, it stays free for good.
  */
-class PoolRoom {
-  readonly #size: () => number | undefined;
-  readonly #forStoring: number;
-  readonly #uses: Use[] = [];
-  #count = 0;
+export class PoolRoom {
+  readonly #pool: LanePool;
+  /** The routes that wait for their part. */
+  readonly #queued = new Set<Use>();
   #ofGuests = 0;
+  /** The transactions that wait because the last connection is kept. */
+  readonly #waiting = new Set<() => void>();
+  #transactions = 0;
+  /** The transactions whose handlers have asked while the pool was full. */
+  readonly #borrowers = new Set<TransactionEnd>();
+  #hasStalled = false;
+  #stall: NodeJS.Timeout | undefined;
 
-  /** `size`: the connections of the pool, if that is known. `forStoring`: how many of them no transaction gets. */
-  constructor(size: () => number | undefined, forStoring: number) {
-    this.#size = size;
-    this.#forStoring = forStoring;
+  private constructor(pool: LanePool) {
+    this.#pool = pool;
+  }
+
+  /** Returns that of the pool in which a store's handlers run. All consumers on a pool share it. */
+  static of({ lanePool, driver }: Store): PoolRoom {
+    const pool = lanePool ?? driver;
+    const key = pool.pool ?? pool;
+    return ofPools.get(key) ?? ofPools.set(key, new PoolRoom(pool)).get(key)!;
   }
 
   /** Adds a route. For its first `lanes` connections, it leaves only the connection for storing. */
-  add(lanes: number, isGuest: boolean): RoomOfRoute {
-    const use: Use = { lanes, isGuest, count: 0, waiting: [] };
-    this.#uses.push(use);
+  add(use: Use): RoomOfRoute {
+    use.neighbours.uses.push(use);
     const isFree = (): boolean => use.waiting.length === 0 && this.#allows(use);
-    const uses = this.#uses;
+    const queued = this.#queued;
     return {
       get isFree() {
         return isFree();
       },
       get isWanted() {
-        return uses.some(({ waiting }) => waiting.length > 0);
+        return queued.size > 0;
       },
       take: async () => {
         if (isFree()) this.#note(use, 1);
-        else await new Promise<void>((resolve) => use.waiting.push(resolve));
+        else {
+          queued.add(use);
+          await new Promise<void>((resolve) => use.waiting.push(resolve));
+        }
         let isHeld = true;
         return () => {
           if (!isHeld) return;
@@ -92,18 +130,19 @@ class PoolRoom {
   }
 
   #allows(use: Use): boolean {
-    const size = this.#size() ?? Infinity;
+    const { uses, forStoring, count } = use.neighbours;
+    const size = this.#size - (this.#hasStalled ? 1 : 0);
     if (use.isGuest && this.#ofGuests >= Math.max(1, Math.floor((3 * size) / 4))) return false;
-    const free = size - this.#forStoring - this.#count;
-    if (use.count < use.lanes || size <= tinyPool) return free > 0 || this.#forStoring === 0;
+    const free = size - forStoring - count;
+    if (use.count < use.lanes || size <= tinyPool) return free > 0 || forStoring === 0;
     let idle = 0;
-    for (const other of this.#uses) if (other.count === 0) idle++;
-    return free > Math.min(idle, Math.max(1 - this.#forStoring, Math.floor(size / 4)));
+    for (const other of uses) if (other.count === 0) idle++;
+    return free > Math.min(idle, Math.max(1 - forStoring, Math.floor(size / 4)));
   }
 
   #note(use: Use, change: number): void {
     use.count += change;
-    this.#count += change;
+    use.neighbours.count += change;
     if (use.isGuest) this.#ofGuests += change;
   }
 
@@ -111,11 +150,77 @@ class PoolRoom {
   #letIn(): void {
     for (;;) {
       let next: Use | undefined;
-      for (const use of this.#uses)
-        if (use.waiting.length > 0 && use.count < (next?.count ?? Infinity) && this.#allows(use)) next = use;
+      for (const use of this.#queued)
+        if (use.count < (next?.count ?? Infinity) && this.#allows(use)) next = use;
       if (next === undefined) return;
       this.#note(next, 1);
       next.waiting.shift()!();
+      if (next.waiting.length === 0) this.#queued.delete(next);
     }
+  }
+
+  /** Whether another transaction may take a connection. */
+  get hasRoom(): boolean {
+    return !this.#isKept || this.#transactions < Math.max(1, this.#size - 1);
+  }
+
+  get #isKept(): boolean {
+    return this.#hasStalled || this.#borrowers.size > 0;
+  }
+
+  get #size(): number {
+    return this.#pool.maxConnections ?? Infinity;
+  }
+
+  /** Resolves when there is room, or when `stillWaits` has become false. The oldest waiter is woken first. */
+  untilRoom(stillWaits: () => boolean): Promise<void> {
+    return new Promise((resolve) => {
+      const go = (): void => {
+        clearInterval(timer);
+        this.#waiting.delete(go);
+        resolve();
+      };
+      // A waiter that was woken may not have used the room.
+      const timer = setInterval(() => stillWaits() || go(), lookAgainMs);
+      this.#waiting.add(go);
+    });
+  }
+
+  /** Counts a transaction that has its connection. */
+  count(end: TransactionEnd): void {
+    this.#transactions++;
+    end.onEnd(this.#ended);
+  }
+
+  readonly #ended = (): void => {
+    this.#transactions--;
+    if (!this.#isKept && this.#waiting.size === 0) return;
+    clearTimeout(this.#stall);
+    this.#stall = undefined;
+    if (this.hasRoom) this.#waiting.values().next().value?.();
+  };
+
+  /** A handler asks the pool for a connection. In a deadlock, `interrupt` must roll that handler back. */
+  borrow(end: TransactionEnd, { store, log }: Borrowing, interrupt: (error: Error) => void): void {
+    if (this.#size === 1)
+      return log.warnOnce(
+        `A handler uses a pool whose only connection it holds. If it awaits that query, it times out. ${advice}`,
+      );
+    if (this.#transactions < this.#size) return;
+    this.#borrowers.add(end);
+    end.onEnd(() => this.#borrowers.delete(end));
+    if (this.#stall !== undefined) return;
+    const look = async (): Promise<void> => {
+      // A handler that waits for neither a connection nor a lock is only slow, and will free its connection.
+      const others = this.#transactions - this.#borrowers.size;
+      const isDeadlock = others === 0 || (await countLockWaiters(store)) >= others;
+      if (this.#stall !== stall) return;
+      if (!isDeadlock) return void stall.refresh();
+      this.#hasStalled = true;
+      const text = `Handlers held all connections of the pool, and asked it for more. One of them runs again, and from now on one connection stays free. ${advice}`;
+      log.warnOnce(text);
+      interrupt(new InboxError("busy", text));
+    };
+    const stall = (this.#stall = setTimeout(() => void look(), stalledMs));
   }
 }

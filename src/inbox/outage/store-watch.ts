@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { publish } from "../../observe/events.ts";
 import { isPoolBusy } from "../../store/drivers/pool-busy.ts";
+import { isPoolFull } from "../../store/full-pool.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { storeAnswers } from "./store-away.ts";
 
@@ -11,6 +12,8 @@ export interface StoreWatch {
   wait(error: unknown): Promise<boolean>;
   /** Whether the lanes are waiting for the database. */
   away(): boolean;
+  /** Whether they wait because the database does not answer, and not because the pool is full. */
+  isOutage(): boolean;
 }
 
 const delays: Delays = { delayMs: 50, factor: 2, maxDelayMs: 5_000, jitter: 0.5 };
@@ -27,31 +30,44 @@ export function createStoreWatch(
   let probing: Promise<boolean> | undefined;
   let failures = 0;
   let backAt = -Infinity;
+  let isOutage = false;
 
-  async function probe(error: unknown): Promise<boolean> {
+  function logBusy(error: unknown): void {
+    const text = `The pool is busy. Waiting for a connection: ${settings.log.textOf(error)}`;
+    settings.log.repeated("warn", "pool busy", text);
+  }
+
+  async function report(error: unknown): Promise<void> {
+    const isFull = isPoolFull(store, error);
+    if (isFull !== false && (await isFull)) return logBusy(error);
+    isOutage = true;
     publish("store", { consumer, state: "away", error });
     settings.log.warn(`The database does not answer. Waiting for it: ${settings.log.textOf(error)}`);
+  }
+
+  async function probe(error: unknown): Promise<boolean> {
     // It may answer us and still refuse an ORM, which has connections of its own. Then the pauses go on growing.
     if (performance.now() - backAt > 1_000) failures = 0;
-    while (!stop.aborted) {
+    do {
+      if (!isOutage) await report(error);
       await sleep(delayAfter(delays, ++failures, Math.random), undefined, { signal: stop }).catch(
         () => undefined,
       );
       // Before the lanes go on: it may be another server, which lacks the last commits.
       if (!stop.aborted && (await storeAnswers(store)) && (await afterOutage())) {
         backAt = performance.now();
+        if (!isOutage) return true;
         publish("store", { consumer, state: "back", error: undefined });
         settings.log.warn("The database is back.");
         return true;
       }
-    }
+    } while (!stop.aborted);
     return false;
   }
 
   /** The database works, so the other lanes go on. */
   async function waitForPool(error: unknown): Promise<boolean> {
-    const text = `The pool is busy. Waiting for a connection: ${settings.log.textOf(error)}`;
-    settings.log.repeated("warn", "pool busy", text);
+    logBusy(error);
     await sleep(delays.delayMs);
     return !stop.aborted;
   }
@@ -59,9 +75,13 @@ export function createStoreWatch(
   return {
     wait(error) {
       if (probing === undefined && isPoolBusy(error)) return waitForPool(error);
-      probing ??= probe(error).finally(() => (probing = undefined));
+      probing ??= probe(error).finally(() => {
+        probing = undefined;
+        isOutage = false;
+      });
       return probing;
     },
     away: () => probing !== undefined,
+    isOutage: () => isOutage,
   };
 }

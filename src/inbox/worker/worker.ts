@@ -337,7 +337,7 @@ export function createWorker({
     wake: () => feed.wake(),
     pendingInHand: () => feed.inHand,
     trouble: () => ({
-      ...troubleIn(context, outages.away()),
+      ...troubleIn(context, outages.isOutage()),
       transactions: mode === "store-only" ? undefined : context.sharing.health(handler),
     }),
     listening: () => stopListening !== undefined && watch.isListening,

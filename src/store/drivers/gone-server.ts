@@ -80,8 +80,17 @@ class SilenceWatch {
     } catch (error) {
       // Connections that were still changing hands in the second half of the wait are not silent.
       const isMoving = this.#connectedAt > (askedAt + performance.now()) / 2;
-      throw isMoving && hasWaitedInVain(error) ? new PoolBusy(error as Error) : error;
+      throw (isMoving || this.#isFilledByUs) && hasWaitedInVain(error) ? new PoolBusy(error as Error) : error;
     }
+  }
+
+  /** For a driver that cannot ask the server beside its pool: we hold all connections, and one of them awaits no answer. */
+  get #isFilledByUs(): boolean {
+    const { beside, maxConnections = Infinity } = this.#driver;
+    const held = [...this.#held];
+    return (
+      beside === undefined && held.length >= maxConnections && held.some(({ wait }) => wait === undefined)
+    );
   }
 
   /** See `Driver.endStalled`. */

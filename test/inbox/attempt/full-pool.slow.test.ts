@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import pg from "pg";
+import postgresJs from "postgres";
+import { createInbox, postgres } from "../../../src/index.ts";
+import { createRelay } from "../../../src/relay.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
+import { keepLog } from "../../support/log.ts";
+import { inboxDatabase } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
 import { message, testInbox } from "../support.ts";
 
@@ -28,4 +35,36 @@ for (const [others, runs] of [
     );
     assert.deepEqual(new Set(outcomes.map(({ outcome }) => outcome)), new Set(["applied"]));
     assert.equal(begun.length, 2 + runs);
+  });
+
+for (const [name, open] of [
+  ["pg", (url: string) => new pg.Pool({ connectionString: url, max: 2 })],
+  ["postgres.js", (url: string) => postgresJs(url, { max: 2, onnotice() {} })],
+] as const)
+  test(`a pool of ${name} that slow handlers fill is reported as busy, and not as an outage`, async (t) => {
+    const { url, schema, pool: observer } = await inboxDatabase(t);
+    const pool = open(url);
+    const { logger, logged } = keepLog();
+    const store = postgres(pool, { schema, connectTimeoutMs: 300 });
+    const inbox = createInbox({ consumer: "accounting", store, logger });
+    const worker = inbox.work(() => undefined, { workerLeaseMs: 3_000 });
+    const relay = createRelay({ store, logger, destinations: { mail: () => undefined } });
+    void relay.start();
+    onTestEnd(t, async () => {
+      await Promise.all([worker.stop(), relay.stop()]);
+      await pool.end();
+    });
+    const leases = `select coalesce(bool_and(lease_until > now()), false) as alive from worker where queue = 'accounting'`;
+    await until(async () => (await observer.query(leases)).rows[0].alive);
+    const slow = ["a", "b"].map((id) => inbox.process(message(id, { key: id }), () => sleep(9_000)));
+    await sleep(8_000);
+    const { alive } = (await observer.query(leases)).rows[0];
+    await Promise.all(slow);
+    assert.deepEqual(
+      logged.filter((line) => /does not answer|is back/.test(line)),
+      [],
+    );
+    assert.ok(logged.some((line) => line.includes("The pool is busy")));
+    // Only pg can open a connection beside its pool.
+    if (name === "pg") assert.equal(alive, true);
   });
