@@ -79,6 +79,8 @@ interface Calls {
   made: number;
   succeeded: number;
   readonly order: RollbackOrder;
+  /** Whether a release has just failed. */
+  hasEndedLevel?: boolean;
 }
 
 /** The inbox's open transactions on each engine, by their ids. */
@@ -98,9 +100,18 @@ const abortSql = "do $$ begin raise 'The inbox stops the open calls before a rol
 function orderRollbacks(client: Client, callsIn: ReadonlyMap<string | undefined, Calls>): void {
   replaceMethod(client._engine, "transaction", (call, args) => {
     const { id, newTxId } = args[2] as { readonly id?: string; readonly newTxId?: string };
-    const order = callsIn.get(newTxId ?? id)?.order;
-    if (order === undefined || args[0] === "commit") return call(args);
-    return order[args[0] === "rollback" ? "rollBack" : "savepoint"](() => call(args));
+    const calls = callsIn.get(newTxId ?? id);
+    if (calls === undefined) return call(args);
+    if (args[0] === "start") return calls.order.savepoint(() => call(args));
+    if (args[0] === "commit")
+      return (call(args) as Promise<unknown>).catch((error: unknown) => {
+        calls.hasEndedLevel = true;
+        throw error;
+      });
+    // A failed release ends its level, and Prisma still rolls back. That would undo the level around it, whose release would then commit.
+    if (calls.hasEndedLevel !== true) return calls.order.rollBack(() => call(args));
+    calls.hasEndedLevel = false;
+    return Promise.resolve();
   });
   replaceMethod(client._requestHandler ?? {}, "request", (call, args) => {
     const request = args[0] as Request;

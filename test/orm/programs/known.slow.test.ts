@@ -59,6 +59,9 @@ const ofPrisma: Record<string, Expected> = {
 
 const known: Record<ClientName, Record<string, Expected>> = {
   "prisma-7": {
+    "db process: write; try{transaction{write; transaction{try{duplicate}}}}; write": "applied",
+    "db process: transaction{write; try{transaction{try{duplicate}}}}; write": /23505.*25P02/s,
+    "db process: write; try{transaction{try{duplicate}}}; write": /23505.*25P02/s,
     ...ofDb,
     ...ofPrisma,
     "db process: all[missing, write, relation]": "whole",
