@@ -27,12 +27,16 @@ if (name === "reconcile") {
 } else if (name === "rekey") {
   const { benchRekey } = await import("./rekey.ts");
   await benchRekey({ rows: quick ? 1_000 : 20_000 });
+} else if (name === "pages") {
+  const { benchPages } = await import("./pages.ts");
+  const prismaClient = process.env["PRISMA_CLIENT"]!;
+  await benchPages({ rounds: quick ? 1 : 5, vendorMs: quick ? 500 : 5_000, prismaClient });
 } else if (name === "id-size") {
   const { benchIdSize } = await import("./bytes.ts");
   await benchIdSize(quick ? 5_000 : 100_000);
 } else {
   process.stderr.write(
-    `There is no benchmark "${name}". Choose from after-crash, cancel, cold-start, id-size, idle, reconcile, recovery, rekey, resend and tenants, ` +
+    `There is no benchmark "${name}". Choose from after-crash, cancel, cold-start, id-size, idle, pages, reconcile, recovery, rekey, resend and tenants, ` +
       "or choose a workload with --only.\n",
   );
   process.exitCode = 2;

@@ -1,5 +1,6 @@
 import { execFileSync, spawn } from "node:child_process";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { bundle } from "../scripts/bundle.ts";
 
 // What is measured runs as JavaScript, as the published package does: the loader that runs TypeScript adds a call to
@@ -21,6 +22,11 @@ if (first === undefined || first.startsWith("-")) {
   const { benchIdle } = await import("./idle.ts");
   await benchIdle(others);
 } else {
+  if (first === "pages") {
+    const { generatePrismaClient } = await import("../test/orm/prisma-client.ts");
+    const client = await bundle(join(import.meta.dirname, "..", await generatePrismaClient()));
+    process.env["PRISMA_CLIENT"] = pathToFileURL(client).href;
+  }
   const child = spawn(
     process.execPath,
     [await bundle(join(import.meta.dirname, "main.ts")), ...process.argv.slice(2)],

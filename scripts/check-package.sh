@@ -123,6 +123,8 @@ cp -r "$work/package/examples/billing" "$work/billing"
 cd "$work/billing"
 npm install --silent --no-audit --no-fund "$tarball"
 npm test
+# The oldest TypeScript that the README names.
+npx -y -p typescript@5.7.2 tsc --noEmit --skipLibCheck
 sed 's/destination: "email"/destination: "emial"/' billing.ts >misspelled.ts
 if npx --no-install tsc >out.txt; then
   echo "a misspelled destination must not compile" >&2

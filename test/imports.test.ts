@@ -41,13 +41,21 @@ test("the entry point that every page imports loads no engine", async () => {
 });
 
 test("in the package's build, the entry point that every page imports loads no engine", async () => {
-  const modules = new Map((await buildModules(root)).map(({ path, code }) => [path, code]));
-  const loaded = new Set(["joined.js"]);
-  for (const path of loaded)
-    for (const [, from] of modules.get(path)!.matchAll(/^import (?:.+ from )?"([^"]+)";$/gm))
-      if (!from!.startsWith("node:")) loaded.add(posix.join(posix.dirname(path), from!));
-  const bytes = [...loaded].reduce((sum, path) => sum + modules.get(path)!.length, 0);
-  assert.ok(bytes < 60_000, `${bytes} bytes in ${[...loaded].join(", ")}`);
+  const loaded = await loadedFromBuild("joined.js");
+  // `require` runs the same modules through this loader.
+  const loader = readFileSync(join(root, "scripts/build/load-module.cjs"), "utf8");
+  const bytes = [loader, ...loaded.values()].join("").length;
+  assert.ok(bytes < 60_000, `${bytes} bytes in ${[...loaded.keys()].join(", ")}`);
+});
+
+test("in the package's build, a service loads no command line and no local PostgreSQL", async () => {
+  const marks = ["Add --why.", "initdb"];
+  const ofCommand = [...(await loadedFromBuild("cli/main.js")).values()].join("");
+  for (const name of ["index", "http", "kafka", "nats", "pubsub", "rabbitmq", "relay", "sqs"]) {
+    const code = [...(await loadedFromBuild(`${name}.js`)).values()].join("");
+    for (const mark of marks)
+      assert.deepEqual([ofCommand.includes(mark), code.includes(mark)], [true, false], name);
+  }
 });
 
 // Under tsx, `import()` in a required module loads the package a second time, with other classes and other state.
@@ -95,6 +103,20 @@ test("the bundle of a service that does not migrate has none of the schema's ste
   assert.ok(text.includes("holds no inbox"), "It still checks the schema.");
   assert.ok(!/create (?:or replace )?function inbox\./.test(text));
 });
+
+let built: ReturnType<typeof buildModules> | undefined;
+
+/** The code that Node loads with a file of the package's build, by path. */
+async function loadedFromBuild(first: string): Promise<Map<string, string>> {
+  const modules = new Map((await (built ??= buildModules(root))).map(({ path, code }) => [path, code]));
+  const loaded = new Map([[first, modules.get(first)!]]);
+  for (const [path, code] of loaded)
+    for (const [, from] of code.matchAll(/^import (?:.+ from )?"(\.[^"]+)";$/gm)) {
+      const next = posix.join(posix.dirname(path), from!);
+      loaded.set(next, modules.get(next)!);
+    }
+  return loaded;
+}
 
 /** What Node loads for a program that imports these entry points. Packages that it imports later do not count. */
 async function loadedBy(names: readonly string[]) {

@@ -41,6 +41,7 @@ try {
     const mails = await until(() => output().match(/^Mail: .*/gm), Boolean, output);
     assert.deepEqual([...mails!], ['Mail: {"to":"buyer@example.com","subject":"Receipt for 500 cents"}']);
 
+    assert.equal(await statusOf("/api/health"), 200);
     assert.equal(await statusOf("/api/stripe", "", "POST"), 401);
     for (const given of ["", "Bearer wrong"]) assert.equal(await statusOf("/api/due", given), 401);
     for (const method of ["GET", "POST"])

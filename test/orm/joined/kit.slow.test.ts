@@ -6,7 +6,7 @@ import { onTestEnd } from "../../support/cleanup.ts";
 import { testUrl } from "../../support/postgres.ts";
 import { clients } from "./clients.ts";
 
-for (const name of ["Drizzle on pg", "postgres.js"])
+for (const name of ["Drizzle on pg", "postgres.js", "Kysely", "Knex", "Prisma 7"])
   test(`the test kit takes a joined ${name} that was made with its URL`, async (t) => {
     const kit = await createTestKit({
       url: await testUrl(),
@@ -17,7 +17,7 @@ for (const name of ["Drizzle on pg", "postgres.js"])
       schema: "public",
       join: joined,
     });
-    onTestEnd(t, () => close().then(kit.close));
+    onTestEnd(t, () => kit.close().then(close));
     const shop = await kit.use(
       defineConsumer({
         name: "shop",

@@ -1,13 +1,16 @@
 // The recipes of docs/existing-application.md, for what the inbox cannot see.
 import assert from "node:assert/strict";
 import { AsyncResource } from "node:async_hooks";
+import { randomUUID } from "node:crypto";
 import { EventEmitter } from "node:events";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import test from "node:test";
 import { compileFunction } from "node:vm";
+import { defineConsumer, sent } from "../../../src/index.ts";
 import { afterCommit, joined } from "../../../src/joined.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
 import { installPackages } from "../../support/install-packages.ts";
 import { gate, until } from "../../support/wait.ts";
 import { fail, messageOf, openScene } from "./scene.ts";
@@ -65,4 +68,41 @@ test("a listener without a catch runs only after a commit", async (t) => {
   await Promise.all(listeners);
   assert.match(outcomes, /midway,applied$/);
   assert.deepEqual(await takeRows(), ["good"]);
+});
+
+test("a job reaches the application's queue after the commit, also if that queue was down", async (t) => {
+  const { pool, orm, schema } = await openScene(t, "Drizzle on pg", joined);
+  const section = guide.slice(guide.indexOf("### Jobs, caches and emails"));
+  const added: unknown[] = [];
+  let calls = 0;
+  const queue = { add: (...job: unknown[]) => (calls++ === 0 ? fail() : added.push(job)) };
+  const options = compileFunction(`return { ${/```js\n([^]*?)```/.exec(section)![1]} }`, ["queue", "sent"]);
+  const lines = section
+    .match(/(?<=^\+).*/gm)!
+    .slice(1, 3)
+    .join("\n");
+  const request = compileFunction(`return (async () => { ${lines} })()`, [
+    "billing",
+    "prisma",
+    "teamId",
+    "randomUUID",
+  ]);
+  async function handler({ id }: { id: string }): Promise<void> {
+    await Reflect.apply(request, undefined, [billing, orm, id, randomUUID]);
+    if (id === "bad") fail();
+  }
+  const billing = defineConsumer({
+    ...(Reflect.apply(options, undefined, [queue, sent]) as object),
+    name: "billing",
+    pool,
+    schema,
+    orm: () => orm,
+    routes: { stripe: { handler } },
+  });
+  onTestEnd(t, () => billing.close());
+  for (const [id, outcome] of Object.entries({ bad: "failed", good: "applied" }))
+    assert.equal((await billing.route("stripe").process(messageOf(id))).outcome, outcome);
+  await billing.start({ port: false, signals: false });
+  await until(() => added.length > 0);
+  assert.match(JSON.stringify(added), /^\[\["sync-seats",\{"teamId":"good"\},\{"jobId":"[^"]+"\}\]\]$/);
 });
