@@ -8,6 +8,7 @@ const harmless = new RegExp(
     "and|or|not|in|any|exists|when|then|else|between|like|ilike|limit|offset|array|row|cast",
     "count|sum|min|max|avg|coalesce|nullif|lower|upper|now|row_number|array_agg|to_jsonb?|row_to_json",
     "date_trunc|extract|to_char|concat|length|round|abs|greatest|least|string_agg|unnest",
+    "[lrb]?trim|date|substring|substr|replace|split_part|left|right|floor|ceil|date_part|bool_(?:and|or)",
     "jsonb?_(?:agg|build_array|build_object)",
   ].join("|")})$`,
 );

@@ -2,6 +2,7 @@ import { recordLoneTimeout, sinceFirstTimeout } from "../../store/queue/lone-tim
 import type { Failure } from "../failure/failure-policy.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { spareIfAllFailAnywhere } from "./spare.ts";
 
 /**
  * So many timeouts of a message use no attempt, although others of its type succeed in between. With the five attempts that follow, it
@@ -26,8 +27,15 @@ export async function judgeTimeout(context: LaneContext, item: Item, failure: Fa
   return timeouts > freeTimeouts ? { ...failure, counts: true, isProvenOwn: true } : failure;
 }
 
-/** Ends the retries after timeouts and 429 at a stated `maxElapsedMs`, although they use no attempts. Rejects if the store does. */
-export async function judgeElapsed(
+/** A stated `maxElapsedMs` limits 429 as it limits any error, and so not while nearly every message fails. Rejects if the store does. */
+export async function judgeRateLimit(context: LaneContext, item: Item, failure: Failure): Promise<Failure> {
+  if (context.settings.retry.counted.maxElapsedMs === Infinity) return failure;
+  const { counts } = await spareIfAllFailAnywhere(context, item, { ...failure, counts: true });
+  return counts ? judgeElapsed(context, item, failure) : failure;
+}
+
+/** Ends the retries at a stated `maxElapsedMs`, although they use no attempts. */
+async function judgeElapsed(
   { store, name, settings }: LaneContext,
   item: Item,
   failure: Failure,
