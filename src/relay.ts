@@ -10,6 +10,11 @@ export type {
 export type { RateLimit } from "./relay/rate-limit.ts";
 export type { Effect } from "./relay/effect.ts";
 export { again, refused, sent, type Again, type Answer, type Refused, type Sent } from "./relay/answer.ts";
+export {
+  webhookDestination,
+  type WebhookDestinationOptions,
+  type WebhookEndpoint,
+} from "./brokers/http/webhook-destination.ts";
 export type { HttpAnswer } from "./brokers/http/send-request.ts";
 export type { AmqplibConnection, RabbitmqClient } from "./brokers/rabbitmq/amqplib.ts";
 export type { RabbitmqProperties } from "./brokers/rabbitmq/properties.ts";

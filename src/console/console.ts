@@ -36,6 +36,7 @@ import { schemas } from "./schemas.ts";
 import { script } from "./script.ts";
 import { mostCounted } from "./show.ts";
 import { style } from "./style.ts";
+import { tenantPage } from "./tenant-page.ts";
 import { decideTry, tryPage } from "./try-page.ts";
 import { readTypedQuery } from "./typed-query.ts";
 import type { Operator, TryHandler, Visit } from "./visit.ts";
@@ -86,6 +87,7 @@ const pages: Readonly<Record<string, (visit: Visit) => Page | Promise<Page | str
   waiting,
   history,
   key: keyPage,
+  tenant: tenantPage,
   resend: resendPage,
   scheduled,
   cancel: cancelPage,

@@ -1,5 +1,6 @@
 import type { PausedPart } from "../store/queue/part-pauses.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
+import type { Failing } from "../store/stuck/failing.ts";
 import { commandLine } from "./command-line.ts";
 import { problemsLink } from "./consumer-table.ts";
 import { html, type Html } from "./html.ts";
@@ -13,7 +14,11 @@ import { link, waitingIn, type Visit } from "./visit.ts";
 const unused = { ready: 0, scheduled: 0, behind: 0, quarantined: 0 } as QueueStatus;
 
 /** A line for each destination, if there are any. */
-export function destinationTable(visit: Visit, paused: readonly PausedPart[]): Html | false {
+export function destinationTable(
+  visit: Visit,
+  paused: readonly PausedPart[],
+  failing: readonly Failing[] = [],
+): Html | false {
   const { queues } = visit;
   const names = new Set([...queues, ...paused].flatMap(({ destination }) => destination ?? []));
   const rows = [...names].map((destination) =>
@@ -21,6 +26,8 @@ export function destinationTable(visit: Visit, paused: readonly PausedPart[]): H
       visit,
       queues.find((row) => row.destination === destination) ?? { ...unused, destination },
       paused.some((one) => one.destination === destination),
+      // A success for one recipient clears the error that a relay reports.
+      failing.findLast((one) => one.destination === destination)?.error,
     ),
   );
   return table({
@@ -40,17 +47,22 @@ export function destinationTable(visit: Visit, paused: readonly PausedPart[]): H
   });
 }
 
-function destinationRow(visit: Visit, row: QueueStatus, isPaused: boolean): Row {
-  const { destination, lastSentMs } = row;
+function destinationRow(
+  visit: Visit,
+  row: QueueStatus,
+  isPaused: boolean,
+  ofFailing: string | undefined,
+): Row {
+  const { destination, lastSentMs, error = ofFailing } = row;
   const canTry =
     visit.me.may === "decide" &&
     !isPaused &&
-    (row.pausedForMs !== undefined || (row.workers > 0 && row.error !== undefined));
+    (row.pausedForMs !== undefined || (row.workers > 0 && error !== undefined));
   return {
     live: `destination ${destination}`,
     cells: [
       html`<a href="${link(visit, "waiting", { destination })}">${destination}</a>`,
-      row.error === undefined ? html`<span class="dim">None</span>` : short(row.error, 120),
+      error === undefined ? html`<span class="dim">None</span>` : short(error, 120),
       count(row.ready, mostCounted),
       count(row.scheduled + row.behind, mostCounted),
       problemsLink(row.quarantined, link(visit, "problems", { destination })),

@@ -3,6 +3,7 @@ import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 import { commandLine } from "./command-line.ts";
 import { decidePanel, type Refused } from "./decide-panel.ts";
 import { exact, html, type Html } from "./html.ts";
+import { tenantLink } from "./message.ts";
 import { bar, empty, type Page } from "./page.ts";
 import { filterIn, hiddenFields, selectionIn, typedFields } from "./selection.ts";
 import { count, mostCounted, problem, short, time } from "./show.ts";
@@ -107,24 +108,37 @@ export async function routeChoice(
 function list(visit: Visit, rows: readonly QuarantineRow[], isWhole: boolean): Html {
   const filter = filterIn(visit.query);
   const canSelect = isWhole && visit.me.may === "decide";
+  const hasTenants = rows.some(({ tenant }) => tenant);
   const older = link(visit, "entries", { ...filter, after: rows.at(-1)?.id });
   return html`<form action="${link(visit, "entries")}" aria-label="Select entries">${hiddenFields(filter)}
 ${table({
   heading: bar("Newest first", isWhole ? commandLine(visit, ["quarantine", "list"], filter) : undefined),
-  columns: { Message: "", Error: "words", For: "", Key: "", "Last failed": "n" },
-  rows: rows.map((row) => entryRow(visit, row, canSelect)),
+  columns: {
+    Message: "",
+    Error: "words",
+    For: "",
+    ...(hasTenants && { Tenant: "" }),
+    Key: "",
+    "Last failed": "n",
+  },
+  rows: rows.map((row) => entryRow(visit, row, { canSelect, hasTenants })),
 })}
 <p class="row actions">${canSelect && html`<button name="selected" value="yes">Decide on the selected</button>`}
 ${isWhole && rows.length === pageSize && html`<a class="button" href="${older}">Older</a>`}</p></form>`;
 }
 
-function entryRow(visit: Visit, row: QuarantineRow, canSelect: boolean): Row {
+function entryRow(
+  visit: Visit,
+  row: QuarantineRow,
+  { canSelect, hasTenants }: Record<"canSelect" | "hasTenants", boolean>,
+): Row {
   const box = html`<input type="checkbox" name="id" value="${row.id}" aria-label="Select entry ${row.id}">`;
   return {
     cells: [
       html`<span class="pick">${canSelect && box}${entryLink(visit, row)}</span>`,
       short(row.error),
       placeName(row),
+      ...(hasTenants ? [tenantLink(visit, row.tenant)] : []),
       short(row.key ?? "–", 60),
       time(row.lastFailedAt, visit.now),
     ],

@@ -1,7 +1,7 @@
 import { nameOfRow, outcomeText, type AnyOutcome } from "../operate/show-history.ts";
 import type { HistoryRow } from "../store/history/history-row.ts";
 import { html, type Html } from "./html.ts";
-import { keyLink, messagePath, shownId } from "./message.ts";
+import { keyLink, messagePath, shownId, tenantLink } from "./message.ts";
 import { is } from "./page.ts";
 import { capital, short, time } from "./show.ts";
 import { table } from "./table.ts";
@@ -26,7 +26,7 @@ export function historyTable(
         html`<a href="${messagePath(visit, nameOfRow(row))}">${shownId({ ...row, id: row.messageId }, 60)}</a>`,
         is(["applied", "sent"].includes(row.outcome) ? "good" : "", capital(outcomeText(row))),
         areEffects ? short(row.producer, 60) : placeName(row),
-        ...(hasTenants ? [short(row.tenant || "–", 60)] : []),
+        ...(hasTenants ? [tenantLink(visit, row.tenant)] : []),
         short(row.type ?? "–", 60),
         row.key === undefined ? "–" : keyLink(visit, row.key),
         time(row.handledAt, visit.now, true),

@@ -59,7 +59,7 @@ export async function history(visit: Visit): Promise<Page> {
     body: html`<div class="title"><h1>History</h1><p class="dim">${destination === undefined ? "The messages that routes have applied or ignored." : `The effects to ${destination} that were sent or given up.`} Open one to read its payload.</p>${await historyChoice(visit, given)}</div>
 ${await filterForm(visit, given)}
 ${gaps.length > 0 && html`<div role="status">${gaps.map((gap) => html`<p>${gap}</p>`)}</div>`}
-${visit.me.may === "decide" && rows.some(({ outcome }) => outcome === "sent") && resendButton(visit, given)}
+${visit.me.may === "decide" && rows.some(({ outcome }) => outcome === "sent" || outcome === "expired") && resendButton(visit, given)}
 ${rows.length > 0 && destination === undefined && (await correctionCommands(visit, filter))}
 <div>${list}
 ${next !== undefined && html`<p class="row actions"><a class="button" href="${link(visit, "history", { ...given, after: next })}">${stoppedAt === undefined ? "Older" : "Search further back"}</a></p>`}</div>`,

@@ -74,7 +74,9 @@ function attempted(
 ): Moment {
   if (code === "cancelled")
     return { at, kind: "", what: canceller === undefined ? "Cancelled" : `Cancelled by ${canceller}` };
-  const [kind, what] = outcomes[outcome];
+  if (code === "renewed") return { at, kind: "wait", what: "Expired, and was given a new lifetime" };
+  const [kind, what] =
+    code === "endpoint-gone" ? (["", "Discarded, because its endpoint is gone"] as const) : outcomes[outcome];
   const text = error || result || (status === undefined ? undefined : `Status ${status}`);
   return { at, kind, what, more: text && html`<code>${short(text, 500)}</code>` };
 }

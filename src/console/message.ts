@@ -22,6 +22,7 @@ import type { EffectCause } from "../operate/effect-causes.ts";
 import { pauseEnd, type HoldingPause } from "../operate/holding-pauses.ts";
 import { pauseLink } from "./pause-link.ts";
 import { effectName, labelsOf, type Labels } from "../operate/effect-name.ts";
+import { tenantsWireId } from "../store/explain/by-wire-id.ts";
 import { waitingBody } from "../store/explain/waiting-body.ts";
 
 type Named = Pick<Found, "consumer" | "destination" | "tenant" | "producer" | "id">;
@@ -40,6 +41,10 @@ export function shownId({ destination, id = "", type, key }: Named & Labels, mos
 /** A link to everything with a key. */
 export const keyLink = (visit: Visit, key: string, most = 60): Html =>
   html`<a href="${link(visit, "key", { key })}">${short(key, most)}</a>`;
+
+/** A link to the page of a tenant, or a dash for none. */
+export const tenantLink = (visit: Visit, tenant: string | undefined, most = 60): Html | string =>
+  tenant ? html`<a href="${link(visit, "tenant", { tenant })}">${short(tenant, most)}</a>` : "–";
 
 const states: Readonly<Record<MessageState, readonly ["" | "good" | "wait" | "bad", string]>> = {
   applied: ["good", "Applied"],
@@ -115,7 +120,8 @@ ${facts([
   ["Destination", destination],
   ["Id", shownId(one, Infinity) === one.id ? undefined : one.id],
   ["Producer", one.producer],
-  ["Tenant", one.tenant],
+  ["Tenant", one.tenant && tenantLink(visit, one.tenant, Infinity)],
+  ["Idempotency key", tenantsWireId(one)],
   ["Key", named.key && keyLink(visit, named.key, Infinity)],
   ["Type", named.type],
   ["Time", kept?.time],

@@ -1,13 +1,15 @@
 import { doctor, type Finding } from "../doctor/doctor.ts";
 import { routeTraffic } from "../store/queue/route-traffic.ts";
 import type { Store } from "../store/store.ts";
-import { listFailing } from "../store/stuck/failing.ts";
+import { downRecipients } from "../store/stuck/down-recipients.ts";
+import { listFailing, mostStuck, type Failing } from "../store/stuck/failing.ts";
 import { commandLine } from "./command-line.ts";
 import { consumerTable } from "./consumer-table.ts";
 import { destinationTable } from "./destination-table.ts";
 import { failingTable } from "./failing.ts";
 import { headline, pauseHeadline } from "./headline.ts";
 import { html, type Html } from "./html.ts";
+import { tenantLink } from "./message.ts";
 import { bar, type Page } from "./page.ts";
 import { allPauses, pauseTable } from "./pause-table.ts";
 import { counted } from "./show.ts";
@@ -58,10 +60,10 @@ export async function overview(visit: Visit): Promise<Page> {
     body: html`<div data-live="alarm">${urgent ?? (pauses[0] && pauseHeadline(pauses[0])) ?? calm(current.length + failing.length)}</div>
 ${tried !== undefined && html`<p role="status">The relays were asked to try ${tried}. Its line below shows the result in a few seconds.</p>`}
 <div data-live="pauses">${!isInHeadline && pauseTable(visit, pauses)}</div>
-<div data-live="notes">${notes(visit, current)}</div>
+<div data-live="notes">${notes(visit, current, await downTenants(visit, current, failing))}</div>
 <div data-live="failing">${failingTable(visit, failing)}</div>
 <div data-live="consumers">${consumers}</div>
-<div data-live="destinations">${destinationTable(visit, paused)}</div>`,
+<div data-live="destinations">${destinationTable(visit, paused, failing)}</div>`,
   };
 }
 
@@ -71,10 +73,24 @@ const calm = (troubles: number): Html =>
 /** What the page shows in another way. */
 const shownElsewhere = ["quarantine-open", "keys-blocked"];
 
-function notes(visit: Visit, findings: readonly Finding[]): Html | false {
+/** The tenants of the finding `recipient-down`. */
+async function downTenants(
+  { store }: Visit,
+  findings: readonly Finding[],
+  failing: readonly Failing[],
+): Promise<readonly string[]> {
+  if (!findings.some(({ code }) => code === "recipient-down")) return [];
+  const tenants = new Set<string>();
+  for (const destination of new Set(failing.flatMap((row) => row.destination ?? [])))
+    for (const { tenant } of await downRecipients(store, destination, mostStuck))
+      if (tenant !== undefined) tenants.add(tenant);
+  return [...tenants].slice(0, 50);
+}
+
+function notes(visit: Visit, findings: readonly Finding[], tenants: readonly string[]): Html | false {
   const others = findings.filter(({ code }) => !shownElsewhere.includes(code));
   if (others.length === 0) return false;
-  const item = ({ problem, why, fix, commands }: Finding): Html =>
-    html`<li><details><summary>${problem}</summary><p>${why}</p><p>${fix}</p>${commands.length > 0 && html`<pre>${commands.join("\n")}</pre>`}</details></li>`;
+  const item = ({ code, problem, why, fix, commands }: Finding): Html =>
+    html`<li><details><summary>${problem}</summary><p>${why}</p><p>${fix}</p>${commands.length > 0 && html`<pre>${commands.join("\n")}</pre>`}</details>${code === "recipient-down" && html`<p class="row">${tenants.map((tenant) => tenantLink(visit, tenant))}</p>`}</li>`;
   return html`<section>${bar(`${counted(others.length, "thing")} to look at`, commandLine(visit, ["doctor"]))}<ul class="notes">${others.map(item)}</ul></section>`;
 }

@@ -2,8 +2,10 @@ import { invalidOption } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
 import { checkedDecider } from "../operate/decider.ts";
 import { leftOutLines } from "../operate/resend-lines.ts";
-import { carryOutResend, planResend, type ResendFilter } from "../operate/resend.ts";
+import { carryOutResend, planResend, type ResendFilter, type ResendPlan } from "../operate/resend.ts";
+import { parseDuration } from "../util/duration.ts";
 import { commandLine, longCommand } from "./command-line.ts";
+import { filterInput } from "./entries.ts";
 import { historyTable } from "./history-table.ts";
 import { timeFields, timeOf } from "./history.ts";
 import { exact, html, type Html } from "./html.ts";
@@ -22,13 +24,14 @@ const labels = {
   type: "Type",
   key: "Key",
   ...timeFields,
+  renew: "New lifetime",
 };
 
 /** The filter in the address. It leaves out what was sent after the preview. */
 function filterIn({ query }: Visit, previewedAt: Date): ResendFilter {
   const other = [...query.keys()].find((name) => !Object.hasOwn(labels, name));
   if (other !== undefined) throw invalidOption(`A resend cannot filter by ${showValue(other)}.`);
-  const { destination = "", id, since, until, ...rest }: Query = Object.fromEntries(query);
+  const { destination = "", id, since, until, renew: _, ...rest }: Query = Object.fromEntries(query);
   const end = timeOf(until) ?? previewedAt;
   return {
     ...rest,
@@ -39,32 +42,53 @@ function filterIn({ query }: Visit, previewedAt: Date): ResendFilter {
   };
 }
 
+function planIn(visit: Visit, previewedAt: Date): Promise<ResendPlan> {
+  const renew = visit.query.get("renew");
+  const renewForMs = renew === null ? undefined : parseDuration(renew);
+  if (renew !== null && renewForMs === undefined)
+    throw invalidOption(`${showValue(renew)} is not a duration. Give one such as 3d.`);
+  return planResend(visit.store, filterIn(visit, previewedAt), renewForMs);
+}
+
+/** Leads to the preview of a renewal with the same filter. */
+const renewForm = (visit: Visit, given: Query): Html =>
+  html`<form class="filter" action="${link(visit, "resend")}" aria-label="Send what expired">${hiddenFields(given)}${filterInput({ renew: "3d" }, ["renew", labels.renew])}<button>Send what expired…</button></form>`;
+
 /** The preview of a resend, with the form that confirms it. */
 export async function resendPage(
   visit: Visit,
   refused?: { readonly alert: Html; readonly why: string },
 ): Promise<Page> {
-  const { admin, me, now, store, query } = visit;
+  const { admin, me, now, query } = visit;
   if (me.may !== "decide")
     return { ...notice(403, "Resend", "You can read here, but not decide."), tab: "history" };
   const given: Query = Object.fromEntries(query);
-  const { filter, preview } = await planResend(store, filterIn(visit, now));
+  const { filter, preview, renewForMs } = await planIn(visit, now);
   const { matched } = preview;
-  const { rows } = await admin.listHistory({ ...filter, outcome: "sent", limit: 5, withinMs: 1_000 });
-  const effects = counted(matched, "effect");
+  const [outcome, verb] =
+    renewForMs === undefined ? (["sent", "Resend"] as const) : (["expired", "Send"] as const);
+  const hasExpired = (preview.unsent?.expired ?? 0) > 0;
+  const { rows } = await admin.listHistory({ ...filter, outcome, limit: 5, withinMs: 1_000 });
+  const effects = counted(matched, outcome === "sent" ? "effect" : "expired effect");
   const flags = { ...given, since: filter.since?.toISOString(), until: filter.until?.toISOString() };
   const form = html`<form class="panel alone" method="post" action="${link(visit, "resend", given)}">
 ${hiddenFields({ matched: String(matched), at: now.toISOString() })}${facts(Object.entries(labels).map(([name, label]) => [label, given[name]] as const))}
 <label>Reason, recorded with your name (${me.name}) <input name="why" value="${exact(refused?.why ?? "")}" required maxlength="4096" autocomplete="off"></label>
 <label>To confirm, type ${matched} <input name="confirm" required inputmode="numeric" autocomplete="off"></label>
-<div class="row"><button class="main">Resend ${effects}</button></div>
+<div class="row"><button class="main">${verb} ${effects}</button></div>
 ${longCommand(commandLine(visit, ["history", "resend"], { ...flags, "at-most": String(matched), why: "…" }))}</form>`;
-  const title = matched === 0 ? "There is nothing to resend" : `Resend ${effects} to ${filter.destination}`;
+  const title =
+    matched > 0
+      ? `${verb} ${effects} to ${filter.destination}`
+      : hasExpired
+        ? "Only effects that expired unsent are left"
+        : "There is nothing to resend";
   return {
     title,
     tab: "history",
-    body: html`<div class="title"><h1>${title}</h1><p>A relay sends the same bytes again, in each key's order. <a href="${link(visit, "history", given)}">Change the filter</a></p></div>
+    body: html`<div class="title"><h1>${title}</h1><p>A relay sends the same bytes${outcome === "sent" && " again"}, in each key's order. <a href="${link(visit, "history", { ...given, renew: undefined })}">Change the filter</a></p></div>
 ${refused?.alert}${gapNotes([...preview.warnings, ...leftOutLines(preview)])}
+${hasExpired && renewForm(visit, given)}
 ${historyTable(visit, bar("The newest that match the filter"), rows)}
 ${matched > 0 && form}`,
   };
@@ -83,7 +107,7 @@ export async function decideResend(visit: Visit, form: URLSearchParams): Promise
   if (why === "") return refuse("Write down the reason first.");
   if (field("confirm").replaceAll(/\D/g, "") !== String(atMost))
     return refuse("Type the number of effects to confirm.");
-  const plan = await planResend(store, filterIn(visit, at));
+  const plan = await planIn(visit, at);
   const { destination } = plan.filter;
   // A reload sends the form again, and the same effects match as soon as the relay has sent them.
   const other = (await admin.decisions(1_000)).find(

@@ -1,11 +1,11 @@
-import { allNames } from "../operate/explain.ts";
+import { allNames, effectSentAs } from "../operate/explain.ts";
 import { find, type Found } from "../operate/find.ts";
 import { historyDenied, historyGaps, ifAllowed } from "../operate/show-history.ts";
 import { mostFound } from "../store/explain/find-traces.ts";
 import { hasMoreIds, mostIdsRead } from "../store/explain/last-applied.ts";
 import { hasMoreHistory } from "../store/explain/history-names.ts";
 import { html } from "./html.ts";
-import { messagePath, shownId } from "./message.ts";
+import { messagePath, shownId, tenantLink } from "./message.ts";
 import { bar, empty, notice, type Page } from "./page.ts";
 import { capital, counted, short } from "./show.ts";
 import { table } from "./table.ts";
@@ -17,6 +17,8 @@ export async function search(visit: Visit): Promise<Page | string> {
   const { admin, store, redaction, query } = visit;
   const text = query.get("q")?.trim() ?? "";
   if (text === "") return notice(400, "What are you looking for?", "Type an id, or a text in a payload.");
+  const sentAs = await effectSentAs(store, { id: text });
+  if (sentAs !== undefined) return messagePath(visit, sentAs);
   const isLarge = async (): Promise<boolean> =>
     (await hasMoreIds(store, mostIdsRead)) || (await ifAllowed(hasMoreHistory(store, mostIdsRead))) === true;
   const everywhere = query.get("everywhere") !== null || !(await isLarge());
@@ -33,7 +35,7 @@ export async function search(visit: Visit): Promise<Page | string> {
     const name = html`<a href="${to}">${isNamed ? shownId(one, 100) : `Entry ${one.entry}`}</a>`;
     const state = one.entry === undefined ? capital(one.outcome ?? one.effectOutcome ?? "") : "In quarantine";
     const queue = placeName(one);
-    return { to, cells: [name, queue, short(one.tenant || "–", 60), one.producer ?? "–", state] };
+    return { to, cells: [name, queue, tenantLink(visit, one.tenant), one.producer ?? "–", state] };
   });
   // Two payloads of one message are at one address.
   const rows = [...new Map(places.map((place) => [place.to, place])).values()];

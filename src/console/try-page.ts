@@ -19,25 +19,31 @@ const noRelay = (destination: string): Page =>
 export function tryPage(visit: Visit): Page {
   const { query, queues, me } = visit;
   const destination = query.get("destination") ?? "";
+  const tenant = query.get("tenant") || undefined;
   const queue = queues.find((row) => row.destination === destination);
   if (queue === undefined || (queue.workers === 0 && queue.pausedForMs === undefined))
     return noRelay(destination);
-  const form = html`<form class="panel alone" method="post" action="${link(visit, "try", { destination })}">
+  const form = html`<form class="panel alone" method="post" action="${link(visit, "try", { destination, tenant })}">
 <label>Reason, recorded with your name (${me.name}) <input name="why" required maxlength="4096" autocomplete="off"></label>
 <div class="row"><button class="main">Try now</button></div></form>`;
   return {
     title: `Try ${destination}`,
     tab: "",
-    body: html`<div class="title"><h1>Try ${destination} now</h1><p>${whatHappens}</p>
-${queue.error !== undefined && html`<p class="dim">Last error: <code>${short(queue.error, 500)}</code></p>`}</div>
+    body: html`<div class="title"><h1>Try ${destination} now${tenant && ` for ${short(tenant, 60)}`}</h1><p>${whatHappens}</p>
+${!tenant && queue.error !== undefined && html`<p class="dim">Last error: <code>${short(queue.error, 500)}</code></p>`}</div>
 ${me.may === "decide" ? form : html`<p class="dim">You can read here, but not decide.</p>`}`,
   };
 }
 
-/** Carries the form out, and returns the address of the overview. */
+/** Carries the form out, and returns the address of the overview, or of the tenant's page. */
 export async function decideTry(visit: Visit, form: URLSearchParams): Promise<Page | string> {
   const destination = visit.query.get("destination") ?? "";
   const decider = checkedDecider({ by: visit.me.name, why: form.get("why") ?? "" });
+  const tenant = visit.query.get("tenant");
+  if (tenant) {
+    await visit.admin.retryNow({ destination, tenant }, decider);
+    return link(visit, "tenant", { tenant });
+  }
   const asked = await tryDestinationNow(visit.store, destination, decider);
   return asked ? link(visit, "", { tried: destination }) : noRelay(destination);
 }

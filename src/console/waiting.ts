@@ -5,7 +5,7 @@ import { nextWaiting } from "../store/queue/next-waiting.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
 import { commandLine } from "./command-line.ts";
 import { html, type Part } from "./html.ts";
-import { messagePath, shownId } from "./message.ts";
+import { messagePath, shownId, tenantLink } from "./message.ts";
 import { bar, empty, type Page } from "./page.ts";
 import { count, counted, duration, mostCounted, short, time } from "./show.ts";
 import { table, type Row } from "./table.ts";
@@ -50,6 +50,7 @@ export async function waiting(visit: Visit): Promise<Page> {
     rows.length > 0;
   const hasErrors = rows.some((row) => row.error !== undefined);
   const hasRoutes = rows.some((row) => row.route !== undefined);
+  const hasTenants = rows.some((row) => row.tenant !== "");
   const now = (await visit.admin.consumers()).find((one) => one.consumer === consumer);
   const pausesOf = await holdingPauses(store, { consumer, destination });
   const isPaused = (row: WaitingRow): boolean => row.state !== "behind" && pausesOf(row).length > 0;
@@ -79,6 +80,7 @@ ${table({
   columns: {
     Message: "",
     ...(hasRoutes && { Route: "" }),
+    ...(hasTenants && { Tenant: "" }),
     "Waits for": "",
     Key: "",
     Type: "",
@@ -89,6 +91,7 @@ ${table({
   rows: rows.map((row) =>
     waitingRow(visit, row, [
       ...(hasRoutes ? [row.route ?? "–"] : []),
+      ...(hasTenants ? [tenantLink(visit, row.tenant)] : []),
       isPaused(row) ? endOfPause : (obstacleTo(row, now) ?? turnOf(visit, row, chosen)),
       short(row.key ?? "–", 60),
       short(row.type ?? "–", 60),

@@ -4,7 +4,7 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { ignore, InboxError } from "../errors.ts";
 import { property } from "../message/property.ts";
 import { showValue } from "../message/show-value.ts";
-import { decodeUtf8 } from "../message/utf8.ts";
+import { decodeUtf8, withoutByteOrderMark } from "../message/utf8.ts";
 import type { AskedEffect } from "../store/effects/effect.ts";
 import { parseJson } from "../util/parse-json.ts";
 
@@ -35,7 +35,7 @@ export function issuesOf(schema: StandardSchemaV1, destination: string, json: un
 /** Reads a stored body. An effect that was requested with `payload`, or without a body, may have no JSON. */
 export function jsonIn(payload: Payload): unknown {
   const text = payload === null || typeof payload === "string" ? payload : decodeUtf8(payload);
-  return parseJson(text ?? "");
+  return parseJson(withoutByteOrderMark(text ?? ""));
 }
 
 /** Checks the JSON of a body that the schema has accepted. Returns the text to store, such as `accepted [["due"]]`. Never throws. */

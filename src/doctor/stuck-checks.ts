@@ -87,7 +87,7 @@ export const stuckChecks = {
     const parts = rows.flatMap(recipientParts);
     return ifAny(parts, (list) => ({
       problem: `${parts.length === 1 ? "A recipient is" : "Recipients are"} down: ${list}.`,
-      why: "Their effects wait, and relays try again by themselves. Other recipients are not held up.",
+      why: "Their effects wait, and relays try again by themselves. They do not hold up recipients that work.",
       fix:
         `Tell the recipient, or correct its URL or secret. If it is gone, stop requesting effects for it, and cancel those that wait. ${lifetimeAdvice} ` +
         "If all recipients are down, check your own network and lookups. This shows the errors:",

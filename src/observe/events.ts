@@ -101,7 +101,10 @@ export interface Events {
     readonly id: string;
     readonly tenant: string;
     readonly producer: string;
+    /** `expired`: it has ended unsent, because its lifetime is over or its endpoint is gone. */
     readonly outcome: "sent" | "expired" | "quarantined";
+    /** The last status with which the destination has answered, such as 410. Missing if it has given none. */
+    readonly status?: number | undefined;
     /** False only if no attempt can have reached the receiver. */
     readonly mayHaveArrived: boolean;
     readonly isResend: boolean;

@@ -11,6 +11,10 @@ export interface FateText {
   readonly detail: string;
 }
 
+/** How to send an effect whose lifetime has ended. */
+export const renewAdvice =
+  "If its destination has a history, inbox history resend --renew can send it with a new lifetime.";
+
 /** Describes a fate for the command and the console. `undefined` if no one has decided. */
 export function describeFate(
   { destination }: Pick<QuarantineRow, "destination">,
@@ -21,7 +25,11 @@ export function describeFate(
   const paused = pause && `It waits for ${pauseEnd(pause)}.`;
   switch (fate.is) {
     case "undecided":
-      return undefined;
+      return fate.isPastLifetime
+        ? { state: "Past its lifetime", detail: `A retry lets it expire unsent. ${renewAdvice}` }
+        : undefined;
+    case "expired":
+      return { state: "Expired", detail: `Its lifetime had ended, so it was not sent. ${renewAdvice}` };
     case "copy":
       return {
         state: "Repaired before",

@@ -2,6 +2,7 @@ import { invalidOption } from "../errors.ts";
 import { identityDigest } from "../message/identity.ts";
 import { derivedEffectId, effectDigest, isDerivedEffectId } from "../outbox/effect-id.ts";
 import { effectEnds } from "../store/effects/effect-results.ts";
+import { findByWireId } from "../store/explain/by-wire-id.ts";
 import { effectsOfMessage } from "../store/explain/effects-of-message.ts";
 import {
   findNames,
@@ -136,7 +137,7 @@ export const isOnlyIgnored = ({ state, ledger, ignoredAt, history = [] }: Explan
 
 /** Which message or effect: its id, and as much of the rest as you know. */
 export interface ExplainRequest extends IdentityFilter {
-  /** The id of the message or effect. */
+  /** The id of the message or effect, or the `sha256-…` under which an effect was sent. */
   readonly id: string;
 }
 
@@ -151,6 +152,8 @@ export async function explain(
   redaction?: Redaction,
 ): Promise<readonly Explanation[]> {
   const { id, producer, tenant = "" } = request;
+  const sentAs = await effectSentAs(store, request);
+  if (sentAs !== undefined) return explain(store, sentAs, redaction);
   const exact = queueOf(request) !== undefined && producer !== undefined;
   const names = exact
     ? [{ ...request, producer, tenant }]
@@ -170,6 +173,11 @@ export async function explain(
   }
   return shown;
 }
+
+/** The effect that its receiver knows by this id. It reads by indexes. */
+export const effectSentAs = async (store: Store, request: ExplainRequest): Promise<TraceName | undefined> =>
+  (await findByWireId(store, request, "traces")) ??
+  (await ifAllowed(findByWireId(store, request, "history")));
 
 async function withContent(store: Store, redaction: Redaction, one: Explanation): Promise<Explanation> {
   if (one.resend !== undefined && one.effectHistory !== undefined) return one;

@@ -1,4 +1,5 @@
 import type { ResendPreview } from "./resend.ts";
+import type { Unsent } from "./unsent-effects.ts";
 
 const reasons = {
   waiting: "An earlier resend has queued them.",
@@ -7,9 +8,19 @@ const reasons = {
   reused: "Later effects have their ids.",
 } satisfies Record<keyof ResendPreview["leftOut"], string>;
 
-/** Says how many sent effects a resend leaves out, and why. */
-export const leftOutLines = ({ leftOut }: ResendPreview): readonly string[] =>
-  Object.entries(reasons).flatMap(([reason, text]) => {
-    const count = leftOut[reason as keyof typeof reasons];
-    return count === 0 ? [] : `Effects left out: ${count.toLocaleString("en-US")}. ${text}`;
-  });
+const unsentReasons = {
+  expired: "They expired, and were never sent. To send them with a new lifetime, use --renew.",
+  discarded: "They were discarded, and never sent.",
+  cancelled: "They were cancelled.",
+} satisfies Record<keyof Unsent, string>;
+
+const linesOf = (texts: Record<string, string>, counts: Readonly<Record<string, number>> = {}): string[] =>
+  Object.entries(texts).flatMap(([reason, text]) =>
+    counts[reason] ? `Effects left out: ${counts[reason].toLocaleString("en-US")}. ${text}` : [],
+  );
+
+/** Says how many effects a resend leaves out, and why. */
+export const leftOutLines = ({ leftOut, unsent }: ResendPreview): readonly string[] => [
+  ...linesOf(reasons, leftOut),
+  ...linesOf(unsentReasons, unsent),
+];

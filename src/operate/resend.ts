@@ -2,7 +2,7 @@ import { InboxError, invalidOption } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
 import { checkNames, type OptionNames } from "../options/known-options.ts";
 import { wholeNumber } from "../options/whole-number.ts";
-import { transaction, type StoreCore } from "../store/connection.ts";
+import { transaction, type Connection, type StoreCore } from "../store/connection.ts";
 import {
   destinationHistories,
   type DestinationHistory,
@@ -10,11 +10,12 @@ import {
 } from "../store/history/destination-history.ts";
 import { scanHistory } from "../store/history/find-history.ts";
 import type { HistoryRow } from "../store/history/history-row.ts";
-import { resendEffects, type ResendAnswer } from "../store/history/resend-effects.ts";
+import { renewEffects, resendEffects, type ResendAnswer } from "../store/history/resend-effects.ts";
 import { amendDecisionIn, insertDecision, type Decider } from "../store/quarantine/decision.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { databaseTime } from "../store/replay/find-records.ts";
 import { checkedDecider } from "./decider.ts";
+import { countGivenUp, expiredEffects, type EndedFilter, type Unsent } from "./unsent-effects.ts";
 
 /** Which sent effects of a destination's history to send again. Everything that is given must match. */
 export interface ResendFilter {
@@ -32,9 +33,9 @@ export interface ResendFilter {
   readonly type?: string | undefined;
   /** Only with this key. */
   readonly key?: string | undefined;
-  /** First sent at this time or later. */
+  /** First sent, or expired, at this time or later. */
   readonly since?: Date | undefined;
-  /** First sent before this time. */
+  /** First sent, or expired, before this time. */
   readonly until?: Date | undefined;
 }
 
@@ -44,6 +45,8 @@ export interface ResendOptions {
   readonly atMost?: number | undefined;
   /** Counts, and queues nothing. Default false. */
   readonly dryRun?: boolean | undefined;
+  /** Sends the effects that expired unsent instead of the sent ones, with a new lifetime of this many milliseconds. */
+  readonly renewForMs?: number | undefined;
   /** Called after each part of up to 500 effects, with how many are queued so far, and how many there will be. */
   readonly onProgress?: ((queued: number, matched: number) => void) | undefined;
 }
@@ -54,6 +57,8 @@ export interface ResendPreview {
   readonly matched: number;
   /** How many more are left out. `waiting`: an earlier resend has queued them. `reused`: a later effect has their id. */
   readonly leftOut: Readonly<Record<Exclude<ResendAnswer, "queued">, number>>;
+  /** How many more are left out because they were never sent. `expired` includes those that still wait past their lifetime. See `renewForMs`. */
+  readonly unsent?: Readonly<Unsent> | undefined;
   /** What to know before you confirm, in sentences. */
   readonly warnings: readonly string[];
 }
@@ -68,7 +73,8 @@ export interface Resent extends ResendPreview {
 
 /** A preview, and its filter. That ends at the moment of the count, so effects that are sent later do not join in. */
 export interface ResendPlan {
-  readonly filter: ResendFilter;
+  readonly filter: EndedFilter;
+  readonly renewForMs: number | undefined;
   readonly preview: ResendPreview;
   /** When the count began, by the database's clock. */
   readonly countedAt: Date;
@@ -90,6 +96,11 @@ const risks = [
   "The receiver gets these old events after newer ones. If it keeps the last state that it got, that state will be out of date.",
   "Each effect keeps its id and idempotency key. A provider that has forgotten the key will act again, for example by charging a card.",
   "They share their keys with live effects. If the receiver refuses one, later effects of its key may wait until you discard it.",
+];
+
+const risksOfRenewal = [
+  "These effects were not meant to be sent so late, and your program may have acted on their expiry.",
+  "They go before the effects of their key that still wait, but after those that the receiver has got meanwhile.",
 ];
 
 const partSize = 500;
@@ -115,9 +126,42 @@ async function* sentEffects(
   for await (const { entries } of steps) if (entries.length > 0) yield entries.map(({ row }) => row);
 }
 
+type Part = (tx: Connection) => Promise<readonly ResendAnswer[]>;
+
+/** Yields the work for each transaction of a resend. */
+async function* partsOf(
+  store: StoreCore,
+  plan: Omit<ResendPlan, "preview">,
+  isDryRun: boolean,
+): AsyncGenerator<Part> {
+  const { filter, countedAt, renewForMs } = plan;
+  const { destination, until } = filter;
+  if (renewForMs === undefined)
+    for await (const rows of sentEffects(store, filter))
+      yield (tx) => resendEffects(tx, rows, { destination, countedAt, isDryRun });
+  else
+    for await (const digests of expiredEffects(store, filter))
+      yield (tx) => renewEffects(tx, digests, { until, lifetimeMs: isDryRun ? undefined : renewForMs });
+}
+
+async function countAnswers(
+  store: StoreCore,
+  plan: Omit<ResendPlan, "preview">,
+): Promise<Record<ResendAnswer, number>> {
+  const counts = noAnswers();
+  for await (const part of partsOf(store, plan, true))
+    for (const answer of await transaction(store, part)) counts[answer]++;
+  return counts;
+}
+
 /** Counts what a resend would queue. Rejects with `invalid-option` for a wrong filter, or a destination without a history. */
-export async function planResend(store: StoreCore, given: ResendFilter): Promise<ResendPlan> {
+export async function planResend(
+  store: StoreCore,
+  given: ResendFilter,
+  renewForMs?: number,
+): Promise<ResendPlan> {
   checkFilter(given);
+  wholeNumber("renewForMs", renewForMs, 1, 1, 3_650 * 86_400_000);
   const { destination, consumer } = given;
   const all = (await destinationHistories(store)).filter((one) => one.destination === destination);
   const histories = all.filter((one) => (consumer ?? one.consumer) === one.consumer);
@@ -128,23 +172,24 @@ export async function planResend(store: StoreCore, given: ResendFilter): Promise
   const countedAt = await databaseTime(store);
   const now = countedAt.getTime() + 1;
   const filter = { ...given, until: new Date(Math.min(now, given.until?.getTime() ?? now)) };
-  const counts = noAnswers();
-  for await (const rows of sentEffects(store, filter))
-    for (const answer of await transaction(store, (tx) =>
-      resendEffects(tx, rows, { destination, countedAt, isDryRun: true }),
-    ))
-      counts[answer]++;
-  const { queued: matched, ...leftOut } = counts;
-  const warnings = [...risks, ...histories.flatMap((history) => gapsOf(history, filter))];
+  const plan = { filter, countedAt, renewForMs };
+  const { queued: matched, ...leftOut } = await countAnswers(store, plan);
+  const isRenewal = renewForMs !== undefined;
+  const { queued, erased } = isRenewal ? noAnswers() : await countAnswers(store, { ...plan, renewForMs: 1 });
+  const unsent = { expired: queued + erased, ...(await countGivenUp(store, filter)) };
+  const warnings = [
+    ...(isRenewal ? risksOfRenewal : risks),
+    ...histories.flatMap((history) => gapsOf(history, filter)),
+  ];
   for (const other of all.filter((one) => !histories.includes(one)))
     warnings.push(
       `The consumer ${showValue(other.consumer)} has its own history of this destination, which is left out.`,
     );
-  if (matched > 0 && leftOut.waiting > 0)
+  if (matched > 0 && leftOut.waiting > 0 && !isRenewal)
     warnings.push(
       "An earlier resend is still waiting. These effects are sent after it, even if they are older.",
     );
-  return { filter, countedAt, preview: { matched, leftOut, warnings } };
+  return { ...plan, preview: { matched, leftOut, unsent, warnings } };
 }
 
 function checkFilter(filter: ResendFilter): void {
@@ -183,22 +228,23 @@ function gapsOf(
 /** Queues at most as many effects as the plan has counted. Each part commits together with the decision's count. */
 export async function carryOutResend(
   store: StoreCore,
-  { filter, preview, countedAt }: ResendPlan,
+  plan: ResendPlan,
   { onProgress, ...decider }: Decider & Pick<ResendOptions, "onProgress">,
 ): Promise<Resent> {
+  const { filter, preview, renewForMs } = plan;
   const { destination } = filter;
   const { matched } = preview;
   if (matched === 0) return { ...preview, queued: 0, decision: undefined };
   const decided = {
     kind: "resend",
     queue: destinationQueue(destination),
-    subject: { ...filter, matched, queued: 0 },
+    subject: { ...filter, renewForMs, matched, queued: 0 },
   };
   const decision = await transaction(store, (tx) => insertDecision(tx, decider, decided));
   const counts = noAnswers();
-  for await (const rows of sentEffects(store, filter)) {
+  for await (const part of partsOf(store, plan, false)) {
     const answers = await transaction(store, async (tx) => {
-      const all = await resendEffects(tx, rows, { destination, countedAt, isDryRun: false });
+      const all = await part(tx);
       const queued = counts.queued + all.filter((answer) => answer === "queued").length;
       if (queued > matched)
         throw new InboxError(
@@ -221,12 +267,12 @@ export async function resend(
   { filter, options = {} }: { readonly filter: ResendFilter; readonly options?: ResendOptions },
   decider: Decider,
 ): Promise<Resent> {
-  checkNames("resend: ", options, { atMost: true, dryRun: true, onProgress: true });
+  checkNames("resend: ", options, { atMost: true, dryRun: true, renewForMs: true, onProgress: true });
   const checked = checkedDecider(decider);
   if (options.atMost === undefined && !options.dryRun)
     throw invalidOption("resend needs atMost: how many effects may be sent again. A dry run counts them.");
   const atMost = wholeNumber("atMost", options.atMost, 1e12, 0, 1e12);
-  const plan = await planResend(store, filter);
+  const plan = await planResend(store, filter, options.renewForMs);
   const { matched } = plan.preview;
   if (matched > atMost)
     throw new InboxError(

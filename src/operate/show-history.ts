@@ -1,3 +1,4 @@
+import { findByWireId } from "../store/explain/by-wire-id.ts";
 import { hasCode, invalidOption } from "../errors.ts";
 import { showList, showValue } from "../message/show-value.ts";
 import { withKnownNames, type OptionNames } from "../options/known-options.ts";
@@ -92,7 +93,8 @@ export async function listHistory<Outcome extends string = AnyOutcome>(
   redaction: Redaction,
   options: HistoryListOptions<string>,
 ): Promise<HistoryPage<Outcome>> {
-  const { after, limit, withinMs, ...filter } = withKnownNames("filter.", options, fields);
+  const { after, limit, withinMs, ...given } = withKnownNames("filter.", options, fields);
+  const filter = await withWireId(store, given);
   const { destination, route, outcome } = filter;
   if (destination !== undefined && route !== undefined)
     throw invalidOption("Give a route or a destination, not both.");
@@ -111,6 +113,23 @@ export async function listHistory<Outcome extends string = AnyOutcome>(
       visible: visibleUnder(redaction),
     },
   );
+}
+
+/** An id under which an effect was sent names that effect, also as `text` and without its destination. */
+async function withWireId(
+  store: Store,
+  filter: HistoryListOptions<string>,
+): Promise<HistoryListOptions<string>> {
+  const { messageId, text, destination, route } = filter;
+  const id = messageId ?? text;
+  const sentAs = route === undefined && (await findByWireId(store, { id, destination }, "history"));
+  if (!sentAs) return filter;
+  return {
+    ...filter,
+    destination: sentAs.destination,
+    messageId: id,
+    text: messageId === undefined ? undefined : text,
+  };
 }
 
 /** The whole name of a row. In a name, an effect has no consumer. */
@@ -180,7 +199,12 @@ export async function whyNoHistory(
   const range = emptyRangeText(filter);
   if (range !== undefined) return [range, "Give an earlier start or a later end."];
   if ((await historySourcesOf(store, filter)).length > 0)
-    return (await unknownType(store, filter)) ?? ["Nothing in the history matches.", how];
+    return (
+      (await unknownType(store, filter)) ?? [
+        "Nothing in the history matches.",
+        destination === undefined ? how : "An effect enters it when it ends.",
+      ]
+    );
   if (destination !== undefined)
     return [`The destination ${showValue(destination)} has kept no effects.`, how];
   const name = filter.route ?? filter.consumer;

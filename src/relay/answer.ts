@@ -114,6 +114,14 @@ export const doubtful = (why: string, more: Pick<Doubtful, "result" | "goesOn"> 
   [inDoubt]: true,
 });
 
+const isGoneMark = Symbol.for("transactional-inbox.endpoint-gone");
+
+/** The effect's endpoint no longer exists. The effect ends unsent, and needs no decision. */
+export const gone = (error: unknown, status?: number): Refused =>
+  Object.assign({ [isGoneMark]: true }, refused(error, status));
+
+export const isGone = (answer: Answer): boolean => isGoneMark in answer;
+
 export const isDoubtful = (answer: Answer): answer is Doubtful => inDoubt in answer;
 
 export const kindOf = (answer: Answer): "sent" | "again" | "refused" => answer[mark];

@@ -6,9 +6,10 @@ import { RetryGate } from "../queue/retry-gate.ts";
 import { SlotLeases } from "../queue/slot-leases.ts";
 import { TakePlanner, type TakePlan } from "../queue/take-planner.ts";
 import { Wake } from "../util/wake.ts";
-import { retryNow } from "../store/queue/list-waiting.ts";
+import { recallPutOff, retryNow } from "../store/queue/list-waiting.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
+import { within } from "../util/within.ts";
 import { chooseKeys } from "./choose-keys.ts";
 import type { DestinationHealth } from "./destination-health.ts";
 import { sharedCalls, type DestinationSettings } from "./destination-settings.ts";
@@ -181,10 +182,17 @@ export class DestinationWorker {
   }
 
   /** Lets a probe go at once, to the destination and to each of its recipients. */
-  skipPauses(): void {
+  skipPauses(tenant?: string): void {
     this.#pause.skip();
-    this.#recipients.skipPauses();
+    this.#recipients.skipPauses(tenant);
     this.#room.wake();
+  }
+
+  /** Also calls back the effects that it has put off until the end of these pauses. */
+  async endPauses(tenant?: string): Promise<void> {
+    this.skipPauses(tenant);
+    await within(this.#settler.written(), 1_000);
+    await recallPutOff(this.#context.store, this.name, tenant);
   }
 
   /** Without due effects it reads nothing, so its health would stay bad although someone has paused it. */
@@ -200,7 +208,7 @@ export class DestinationWorker {
 
   /** Skips the pauses, and makes effects that failed due: up to 1,000 for each kind of failure. */
   async tryNow(): Promise<void> {
-    this.skipPauses();
+    await this.endPauses();
     for (const code of ["destination-failed", "destination-unclear"])
       await retryNow(this.#context.store, { destination: this.name, code });
     await this.#memory.lift();

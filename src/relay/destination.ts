@@ -18,7 +18,7 @@ export interface DeliveryOptions {
   readonly timeoutMs?: number | undefined;
   /**
    * When a failed effect is sent again, and when it goes to quarantine: after 20 attempts by default. Attempts do not count while
-   * the destination is down. The longest wait is then a minute. `maxElapsedMs` holds even then: set it below the time for which
+   * the destination is down. The longest wait is then a minute, or five for one of several recipients. `maxElapsedMs` holds even then: set it below the time for which
    * the destination remembers idempotency keys.
    */
   readonly retry?: Omit<RetryOptions, "maxOutageMs"> | undefined;
@@ -45,7 +45,7 @@ export interface Destination<Json = unknown> extends DeliveryOptions {
   ): Promise<readonly (Answer | undefined)[]>;
   /**
    * Names the recipient of an effect, if one destination has many, such as customers with their own URLs. A recipient that does
-   * not answer is paused alone, for 5 minutes at most. Each has a sixteenth of the calls at a time. Only with `deliver`.
+   * not answer is paused alone, for 5 minutes at most, or for up to a day if it asks for that. Each has a sixteenth of the calls at a time. Only with `deliver`.
    */
   readonly recipientOf?: ((effect: Effect<Json>) => string) | undefined;
   /**

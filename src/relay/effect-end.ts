@@ -1,4 +1,7 @@
+import { ignore } from "../errors.ts";
 import { listened, publish, type Events } from "../observe/events.ts";
+import type { StoreCore } from "../store/connection.ts";
+import { lastStatuses } from "../store/effects/effect-results.ts";
 import type { Verdict } from "../store/effects/settle.ts";
 import { resendSource } from "../store/history/resend-effects.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
@@ -6,6 +9,8 @@ import type { TakenMessage } from "../store/queue/take.ts";
 /** A verdict, and the event to publish after its commit. An effect that is sent again has no event. */
 export interface Conclusion extends Verdict {
   readonly end?: Events["effect-ended"];
+  /** The effect's digest, if only an earlier attempt can have a status. */
+  readonly triedAs?: string | undefined;
 }
 
 /** Adds the event to a verdict that ends its effect. */
@@ -18,11 +23,18 @@ export function withEnd(destination: string, taken: TakenMessage, verdict: Verdi
   const isUnclear =
     taken.mayHaveArrived === true || verdict.outcome === "ambiguous" || verdict.code === "crashed";
   const mayHaveArrived = isSent || isResend || isUnclear;
-  return { ...verdict, end: { destination, id, tenant, producer, outcome, mayHaveArrived, isResend } };
+  const { status } = verdict;
+  const end = { destination, id, tenant, producer, outcome, mayHaveArrived, isResend } as const;
+  if (status !== undefined) return { ...verdict, end: { ...end, status } };
+  return { ...verdict, end, triedAs: !isSent && taken.lastCode !== undefined ? taken.digest : undefined };
 }
 
-/** Publishes the events of verdicts that have committed. `gone`: the positions for which nothing was written. */
-export function publishEnds(verdicts: readonly Conclusion[], gone: readonly string[]): void {
+/** Publishes the events of verdicts that have committed. `gone`: the positions for which nothing was written. `store` has the statuses of earlier attempts. Never rejects. */
+export async function publishEnds(
+  verdicts: readonly Conclusion[],
+  gone: readonly string[],
+  store?: StoreCore,
+): Promise<void> {
   if (!listened("effect-ended")) return;
   // A relay that has lost a lease may take the effect again. Only the verdict under the later lease is written.
   const written = new Map<string, Conclusion>();
@@ -32,5 +44,12 @@ export function publishEnds(verdicts: readonly Conclusion[], gone: readonly stri
       written.set(verdict.position, verdict);
   }
   for (const position of gone) written.delete(position);
-  for (const { end } of written.values()) if (end !== undefined) publish("effect-ended", end);
+  const tried = [...written.values()].flatMap(({ triedAs }) => triedAs ?? []);
+  // The event matters more than its status.
+  const statuses =
+    tried.length === 0 || store === undefined ? undefined : await lastStatuses(store, tried).catch(ignore);
+  for (const { end, triedAs = "" } of written.values()) {
+    const status = statuses?.get(triedAs);
+    if (end !== undefined) publish("effect-ended", status === undefined ? end : { ...end, status });
+  }
 }

@@ -1,6 +1,6 @@
 import { InboxError } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
-import { decodeUtf8 } from "../message/utf8.ts";
+import { decodeUtf8, withoutByteOrderMark } from "../message/utf8.ts";
 import type { AsJson } from "../outbox/destinations.ts";
 import { digestToSend } from "../store/converted-effect.ts";
 import { familyDigest } from "../store/effects/shared-ids.ts";
@@ -82,7 +82,7 @@ export function effectOf(destination: string, taken: TakenEffect): Effect {
     text,
     json() {
       // The error of JSON.parse quotes the payload.
-      const json = parseJson(text() ?? "null");
+      const json = parseJson(withoutByteOrderMark(text() ?? "null"));
       if (json === undefined) throw malformed(id, "JSON");
       return json;
     },

@@ -16,8 +16,11 @@ const overLimits = new WeakSet<Answer>();
 const warned = new Set<string>();
 
 /** A refusal that the size of the headers may have caused. It must prove that nothing has arrived. */
-export function overLimit(error: unknown, status?: number): Refused {
-  const answer = refused(error, status);
+export const overLimit = (error: unknown, status?: number): Refused => asOverLimit(refused(error, status));
+
+/** Returns a copy of any such answer that `sendFitting` recognizes. */
+export function asOverLimit<Kind extends Answer>(given: Kind): Kind {
+  const answer = { ...given };
   overLimits.add(answer);
   return answer;
 }

@@ -14,6 +14,8 @@ interface Trials {
 }
 
 const longestPauseMs = 300_000;
+/** For so long, a request to try a tenant ends the pause of each of its recipients once. */
+const askedForMs = 60_000;
 const mostKnown = 10_000;
 const longestName = 300;
 /** A scheduled call waits so long for the turn of an effect. */
@@ -22,10 +24,10 @@ const soonMs = 1_000;
 /** A recipient's name may be a URL with a secret, so the database gets only a hash. */
 const rowNameOf = (name: string): string => createHash("sha256").update(name).digest("hex").slice(0, 32);
 
-/** A recipient may ask for a pause, but not for a whole day. */
-export const withShortPause = (answer: Answer): Answer =>
+/** Limits the pause that a recipient has asked for, by default to a day. */
+export const withShortPause = (answer: Answer, longestMs = 86_400_000): Answer =>
   isAgain(answer) && answer.pauseMs !== undefined
-    ? { ...answer, pauseMs: Math.min(answer.pauseMs, longestPauseMs) }
+    ? { ...answer, pauseMs: Math.min(answer.pauseMs, longestMs) }
     : answer;
 
 /** Limits the calls to recipients that may hang: however many do, half of all calls stay free for the others. */
@@ -144,6 +146,8 @@ export class Recipients {
   readonly #known = new Map<string, Recipient>();
   /** By `rowName`. Some are known only from other processes. */
   readonly #pauses = new Map<string, Pause>();
+  /** The tenants that someone wants tried now. Only their effects tell which recipients they have. */
+  readonly #asked = new Map<string, { readonly at: number; readonly skipped: Set<Recipient> }>();
   /** The longest short wait that may not be stored yet, and when the last stored one ends. */
   readonly #turn = { waitMs: 0, at: 0 };
 
@@ -162,6 +166,12 @@ export class Recipients {
     this.#known.delete(name);
     if (this.#known.size >= mostKnown) this.#forgetOne();
     this.#known.set(name, one);
+    const asked = this.#asked.get(effect.tenant);
+    if (asked !== undefined && performance.now() - asked.at > askedForMs) this.#asked.delete(effect.tenant);
+    else if (asked?.skipped.has(one) === false) {
+      asked.skipped.add(one);
+      one.skipPause();
+    }
     return one;
   }
 
@@ -192,8 +202,10 @@ export class Recipients {
     return [...this.#known.values()].filter(({ pause }) => pause.isOn).length;
   }
 
-  /** Lets each paused one have its probe at once. */
-  skipPauses(): void {
+  /** Lets each paused one have its probe at once, or only those that get the effects of a tenant. */
+  skipPauses(tenant?: string): void {
+    if (tenant !== undefined)
+      return void this.#asked.set(tenant, { at: performance.now(), skipped: new Set() });
     for (const one of this.#known.values()) one.skipPause();
     for (const pause of this.#pauses.values()) pause.skip();
   }

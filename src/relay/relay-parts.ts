@@ -78,12 +78,17 @@ function healthReport(context: RelayContext, workers: readonly DestinationWorker
   const { store, guard, watch, pace } = context;
   const lastAsked = new Map<string, string | undefined>();
   const forgot = new Map<string, string | undefined>();
-  const obey = async ({ destination, tryNow, erased }: ReportAnswer): Promise<void> => {
+  const obeyed = new Set<string>();
+  const obey = async ({ destination, tryNow, tryTenants = "{}", erased }: ReportAnswer): Promise<void> => {
     const worker = workers.find(({ name }) => name === destination);
     if (erased !== undefined && erased !== forgot.get(destination)) worker?.eraseError();
     forgot.set(destination, erased);
+    for (const [tenant, request] of Object.entries(JSON.parse(tryTenants) as Record<string, string>)) {
+      if (!obeyed.has(request)) await worker?.endPauses(tenant);
+      obeyed.add(request);
+    }
     if (tryNow === lastAsked.get(destination)) return;
-    if (tryNow?.startsWith(onlyPauses) === true) worker?.skipPauses();
+    if (tryNow?.startsWith(onlyPauses) === true) await worker?.endPauses();
     else await worker?.tryNow();
     lastAsked.set(destination, tryNow);
   };

@@ -102,7 +102,7 @@ export class Settler {
     });
     slots.givenBack(done);
     publish("relay-settled", { destination, size: verdicts.length, gone: gone.length });
-    publishEnds(verdicts, gone);
+    await publishEnds(verdicts, gone, context.store);
   }
 }
 

@@ -65,17 +65,18 @@ export class TrackRecord {
     this.#failed++;
     this.#lastError = why;
     this.#recent.failed(taken, new Error(why));
-    const level = action === "schedule" ? "warn" : "error";
-    const next =
-      action === "schedule"
-        ? "It will be sent again."
-        : `It waits for a decision. See: ${printedCommand(this.#store.schema, "quarantine list")}`;
+    const level = action === "quarantine" ? "error" : "warn";
+    const next = {
+      schedule: "It will be sent again.",
+      settle: "Its endpoint is gone, so it is discarded.",
+      quarantine: `It waits for a decision. See: ${printedCommand(this.#store.schema, "quarantine list")}`,
+    }[action];
     const name = this.#nameOf();
     const logged = status === undefined && cause !== undefined ? this.#logged(why, cause) : why;
     this.#log.repeated(
       level,
       `${name} ${action} ${status ?? errorShape(code, error).group}`,
-      `${name} did not accept the effect ${showValue(taken.id)}: ${logged}. ${next}`,
+      `${name} did not accept the effect ${effectNamed(taken)}: ${logged}. ${next}`,
     );
   }
 
@@ -113,9 +114,9 @@ export class TrackRecord {
     this.#log.repeated("warn", `${name} back`, `${name} answers again.`);
   }
 
-  #expired({ id }: TakenMessage, doubt: string): void {
+  #expired(taken: TakenMessage, doubt: string): void {
     const name = this.#nameOf();
-    const text = `The effect ${showValue(id)} for ${name} has expired. ${doubt || "It was not sent."}`;
+    const text = `The effect ${effectNamed(taken)} for ${name} has expired. ${doubt || "It was not sent."}`;
     this.#log.repeated(doubt === "" ? "warn" : "error", `${name} expired ${doubt}`, text);
   }
 
@@ -131,3 +132,6 @@ export class TrackRecord {
 
 /** For the middle of a line. */
 const whyOf = (error: unknown): string => errorToLog(error).replace(/\.$/, "");
+
+const effectNamed = ({ id, tenant }: TakenMessage): string =>
+  tenant === "" ? showValue(id) : `${showValue(id)} of the tenant ${showValue(tenant)}`;

@@ -2,7 +2,16 @@ import { delayAfter } from "../util/back-off.ts";
 import { errorToStore } from "../message/error-text.ts";
 import type { Verdict } from "../store/effects/settle.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
-import { again, codeOfFailure, isDoubtful, isRefused, isSent, refused, type Answer } from "./answer.ts";
+import {
+  again,
+  codeOfFailure,
+  isDoubtful,
+  isGone,
+  isRefused,
+  isSent,
+  refused,
+  type Answer,
+} from "./answer.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 
 /** How a call went. */
@@ -42,6 +51,14 @@ export function verdictOf(
     counts: true,
     holdsKey: settings.afterRefusal === "wait",
   } as const;
+  if (isGone(answer))
+    return {
+      ...failed,
+      error: quarantined.error,
+      action: "settle",
+      outcome: "rejected",
+      code: "endpoint-gone",
+    };
   if (isDoubtful(answer))
     return {
       ...quarantined,

@@ -3,7 +3,8 @@ import { again, isAnswer, isRefused, refused, type Answer } from "../../relay/an
 import { defaultTimeoutMs } from "../../relay/destination-settings.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
-import { overLimit, sendFitting, traceLength } from "../../relay/fit-trace.ts";
+import { asOverLimit, sendFitting, traceLength } from "../../relay/fit-trace.ts";
+import { withShortPause } from "../../relay/recipients.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
 import { lookUp, recipientByUrl } from "./look-up.ts";
 import { PrivateAddressError } from "./private-address.ts";
@@ -65,14 +66,30 @@ interface Target {
   readonly keys: readonly Buffer[];
 }
 
+type Call = Pick<OutgoingRequest, "signal" | "bodyUntil">;
+
+/** What a preset does in its own way. It follows no redirect. */
+export interface Preset {
+  /** Replaces `url` and `secret`. With an answer, no request is made. */
+  readonly find: (
+    effect: Effect,
+  ) => Promise<{ url: string | URL; secret: string | readonly string[] } | Answer>;
+  readonly read: typeof readStatus;
+}
+
 const limits = { maxRedirects: 3 };
+/** Without a tenant or `recipientOf`, a recipient may stand for many customers. */
+const longestSharedPauseMs = 300_000;
 
 /**
  * Sends each effect with one HTTP request. The effect's id is in the headers `Idempotency-Key`, `ce-id` and, if requests are
  * signed, `webhook-id`. A status of 2xx confirms it. Throws `invalid-option`.
  */
-export function httpDestination(options: HttpDestinationOptions): Destination {
-  warnOfNames("httpDestination: ", options, {
+export const httpDestination = (options: HttpDestinationOptions): Destination => sendOverHttp(options);
+
+/** Makes an `httpDestination`, or a preset of it. */
+export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): Destination {
+  warnOfNames(preset ? "webhookDestination: " : "httpDestination: ", options, {
     ...destinationNames,
     url: true,
     recipientOf: true,
@@ -100,17 +117,23 @@ export function httpDestination(options: HttpDestinationOptions): Destination {
   const fixedTarget =
     fixedUrl && typeof secret !== "function" ? { url: fixedUrl, keys: fixedKeys } : undefined;
   const timeoutMs = options.timeoutMs ?? (fixedUrl ? undefined : 10_000);
+  const callMs = timeoutMs ?? defaultTimeoutMs;
   // A lookup that hangs must end before the call does, or the effect would count as one that may have arrived.
-  const lookupMs = Math.ceil((timeoutMs ?? defaultTimeoutMs) / 2);
+  const lookupMs = Math.ceil(callMs / 2);
   const connections = wholeNumber("concurrency", options.concurrency, fixedUrl ? 16 : 64, 1, 1_000);
   const client = httpClient({ connections, tls });
 
-  const targetOf = async (effect: Effect): Promise<Target> => ({
-    url: typeof url === "function" ? readUrl(await url(effect)) : fixedUrl!,
-    keys: typeof secret === "function" ? readKeys(await secret(effect)) : fixedKeys,
-  });
+  async function targetOf(effect: Effect): Promise<Target | Answer> {
+    const found = await preset?.find(effect);
+    if (found !== undefined)
+      return isAnswer(found) ? found : { url: readUrl(found.url), keys: readKeys(found.secret) };
+    return {
+      url: typeof url === "function" ? readUrl(await url(effect)) : fixedUrl!,
+      keys: typeof secret === "function" ? readKeys(await secret(effect)) : fixedKeys,
+    };
+  }
 
-  async function send(effect: Effect, target: Target, signal: AbortSignal): Promise<HttpAnswer> {
+  async function send(effect: Effect, target: Target, call: Call): Promise<HttpAnswer> {
     const own = typeof headers === "function" ? await headers(effect) : headers;
     const signature = target.keys.length === 0 ? {} : signatureHeaders(effect, target.keys, now());
     let request: OutgoingRequest = {
@@ -118,12 +141,13 @@ export function httpDestination(options: HttpDestinationOptions): Destination {
       method,
       headers: { ...requestHeaders(effect, own), ...signature },
       body: effect.payload,
-      signal,
+      ...call,
       publicOnly: fixedUrl === undefined && !allowPrivateAddresses,
     };
     for (let redirects = 0; ; redirects++) {
       const answer = await client.send(request);
-      const next = redirects < maxRedirects ? redirectOf(answer, request.url) : undefined;
+      const next =
+        redirects < maxRedirects && preset === undefined ? redirectOf(answer, request.url) : undefined;
       if (next === undefined) return answer;
       let { headers: sent } = request;
       if (next.origin !== request.url.origin) {
@@ -135,15 +159,20 @@ export function httpDestination(options: HttpDestinationOptions): Destination {
     }
   }
 
-  async function attempt(effect: Effect, target: Target, signal: AbortSignal): Promise<Answer> {
+  async function attempt(effect: Effect, target: Target, call: Call): Promise<Answer> {
     try {
-      const answer = await send(effect, target, signal);
-      const verdict = judge?.(answer, effect) ?? readStatus(answer, now());
-      return isRefused(verdict) && mayBeAboutHeaders(answer, effect)
-        ? overLimit(verdict.error, verdict.status)
-        : verdict;
+      const answer = await send(effect, target, call);
+      const judged = judge?.(answer, effect);
+      const verdict = judged ?? (preset?.read ?? readStatus)(answer, now());
+      // A preset retries what would otherwise be refused.
+      if (isRefused(judged ?? readStatus(answer, now())) && mayBeAboutHeaders(answer, effect))
+        return asOverLimit(verdict);
+      const isShared = fixedUrl === undefined && effect.tenant === "" && options.recipientOf === undefined;
+      return isShared ? withShortPause(verdict, longestSharedPauseMs) : verdict;
     } catch (error) {
       if (error instanceof PrivateAddressError || error instanceof InboxError) return refused(error);
+      if (error instanceof URIError)
+        return again(new Error("The URL's user or password has a % that is not encoded."));
       if (!(error instanceof RequestError)) throw error;
       return again(error, { fault: "destination", ambiguous: error.reached });
     }
@@ -156,8 +185,12 @@ export function httpDestination(options: HttpDestinationOptions): Destination {
     timeoutMs,
     recipientOf: options.recipientOf ?? (typeof url === "function" ? recipientByUrl(url) : undefined),
     async deliver(effect, { signal }) {
+      // Just before the relay's timeout. A judge needs the whole body.
+      const bodyUntil = judge ? Infinity : performance.now() + Math.max(0.9 * callMs, callMs - 100);
       const target = fixedTarget ?? (await lookUp(() => targetOf(effect), lookupMs));
-      return isAnswer(target) ? target : sendFitting(effect, (fitted) => attempt(fitted, target, signal));
+      return isAnswer(target)
+        ? target
+        : sendFitting(effect, (fitted) => attempt(fitted, target, { signal, bodyUntil }));
     },
     close: async () => client.close(),
   };

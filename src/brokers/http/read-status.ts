@@ -28,9 +28,11 @@ export function readStatus({ status, headers, body }: HttpAnswer, nowMs: number)
 }
 
 /** Reads `Retry-After`, which is a number of seconds or a date. `undefined` if it asks for no wait, so that the usual delays apply. */
-function retryAfterMs(value: string | string[] | undefined, nowMs: number): number | undefined {
+export function retryAfterMs(value: string | string[] | undefined, nowMs: number): number | undefined {
   if (typeof value !== "string") return undefined;
+  // The form of asctime names no zone, and means GMT.
+  const date = value.replace(/:\d\d \d{4}$/, "$& GMT");
   // Date.parse reads numbers such as "1.5" and "-1" as dates.
-  const ms = Number.isNaN(Number(value)) ? Date.parse(value) - nowMs : Math.ceil(Number(value) * 1_000);
+  const ms = Number.isNaN(Number(value)) ? Date.parse(date) - nowMs : Math.ceil(Number(value) * 1_000);
   return ms > 0 ? Math.min(ms, longestPauseMs) : undefined;
 }

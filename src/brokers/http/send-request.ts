@@ -9,6 +9,8 @@ export interface OutgoingRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array | null;
   readonly signal: AbortSignal;
+  /** When to stop waiting for the body of a 2xx, by `performance.now()`. */
+  readonly bodyUntil: number;
   /** Whether to refuse private addresses. */
   readonly publicOnly: boolean;
 }
@@ -60,7 +62,7 @@ export function httpClient({ connections, tls }: HttpClientOptions): HttpClient 
   };
 
   return {
-    send({ url, method, headers, body, signal, publicOnly }) {
+    send({ url, method, headers, body, signal, bodyUntil, publicOnly }) {
       const protocol = url.protocol;
       if (protocol !== "http:" && protocol !== "https:") {
         return Promise.reject(new PrivateAddressError(`${protocol} is neither http nor https.`));
@@ -86,7 +88,18 @@ export function httpClient({ connections, tls }: HttpClientOptions): HttpClient 
         request.on("error", fail);
         request.on("response", (response) => {
           const { statusCode: status = 0, headers: received } = response;
-          void readBeginning(response).then((text) => resolve({ status, headers: received, body: text }));
+          const answer = (text: string): void => resolve({ status, headers: received, body: text });
+          const giveUp = (): void => {
+            answer("");
+            response.destroy();
+          };
+          const mayGiveUp = status >= 200 && status < 300 && bodyUntil < Infinity;
+          const timer = mayGiveUp
+            ? setTimeout(giveUp, Math.max(0, bodyUntil - performance.now()))
+            : undefined;
+          void readBeginning(response)
+            .then(answer)
+            .finally(() => clearTimeout(timer));
         });
         request.end(body ?? undefined);
       });

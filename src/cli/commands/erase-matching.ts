@@ -51,7 +51,8 @@ const leftLines = (left: readonly EraseLeft[], withSchema: boolean): readonly st
     const names = left
       .filter((one) => one.reason === reason)
       .map(({ schema, destination, id, entry }) => {
-        const name = id === undefined ? `entry ${entry}` : cell(destination ? `${destination}/${id}` : id);
+        const name =
+          id === undefined ? `entry ${entry}` : cell(destination ? `${destination}/${id}` : id, Infinity);
         return withSchema ? `${name} in ${schema}` : name;
       });
     const more = names.length > 20 ? ` and ${names.length - 20} more, which --json lists` : "";

@@ -98,7 +98,7 @@ export const historyListCommand = (io: Io): Command =>
         printRows(io, rows, {
           json,
           none,
-          cells: withTenant(rows, destination === undefined ? cells : effectCells),
+          cells: withTenant(rows, (destination ?? rows[0]?.destination) === undefined ? cells : effectCells),
         });
         for (const gap of gaps) io.say(gap);
         if (stoppedAt !== undefined)

@@ -12,13 +12,14 @@ import {
   type DecisionOptions,
   type Opened,
 } from "../command.ts";
-import { time, wholeNumber } from "../flags/options.ts";
+import { duration, time, wholeNumber } from "../flags/options.ts";
 import type { Io } from "../io.ts";
 import { counted } from "../output/table.ts";
 
 interface Options extends DecisionOptions, Omit<ResendFilter, "messageId"> {
   readonly id?: string;
   readonly atMost?: number;
+  readonly renew?: number;
 }
 
 const notes = `
@@ -27,12 +28,17 @@ sends the same bytes under the same ids and idempotency keys, in each key's
 order. Effects that are erased, past their lifetime or still queued are left
 out. Read the warnings of --dry-run first.
 
+With --renew, it queues what the receiver has missed instead: the effects that
+expired unsent, and those that still wait past their lifetime. It never sends
+what was cancelled, discarded or erased.
+
 With many schemas, --at-most limits the sum, and each schema records a decision.
 If you interrupt the command, "inbox decisions" shows how many it has queued.
 
 Examples:
   $ inbox history resend --destination partner --since 2030-01-31 --dry-run
-  $ inbox history resend --destination partner --key 4711 --at-most 3 --why lost`;
+  $ inbox history resend --destination partner --key 4711 --at-most 3 --why lost
+  $ inbox history resend --destination hooks --tenant acme --renew 3d --dry-run`;
 
 /** `inbox history resend`: sends the effects in a destination's history again. */
 export const historyResendCommand = (io: Io): Command =>
@@ -46,10 +52,15 @@ export const historyResendCommand = (io: Io): Command =>
     .option("--key <key>", "only with this key")
     .option(
       "--since <time>",
-      "only effects first sent at or after this time, such as 2030-01-31T12:00Z",
+      "only effects first sent, or expired, at or after this time, such as 2030-01-31T12:00Z",
       time,
     )
-    .option("--until <time>", "only effects first sent before this time", time)
+    .option("--until <time>", "only effects first sent, or expired, before this time", time)
+    .option(
+      "--renew <lifetime>",
+      "send the effects that expired unsent instead, with this new lifetime, such as 3d",
+      duration,
+    )
     .option("--at-most <n>", "queue nothing if more effects match", wholeNumber(0, 1e12))
     // The plan checks both names, against the histories of all schemas.
     .action((options: Options) =>
@@ -86,7 +97,7 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
   const plans = new Map<Store, ResendPlan>();
   for (const store of await storesWithHistory(io, opened, filter)) {
     io.status(named(store, "Counting…"));
-    plans.set(store, await planResend(store, filter));
+    plans.set(store, await planResend(store, filter, options.renew));
   }
   const previews = [...plans.values()].map(({ preview }) => preview);
   const said = new Set<string>();
@@ -97,7 +108,7 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
   }
   for (const line of said) io.say(line);
   const count = previews.reduce((sum, { matched }) => sum + matched, 0);
-  const fit = `${counted(count, "effect", "effects")} can be sent again`;
+  const fit = `${counted(count, "effect", "effects")} can be ${options.renew === undefined ? "sent again" : "renewed"}`;
   if (count > 0 && (!dryRun || atMost !== undefined))
     await confirmAtMost(io, atMost, { fit, count, verb: "resend", refused: "Nothing was queued." });
   if (dryRun || count === 0) {

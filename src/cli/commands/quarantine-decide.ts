@@ -14,6 +14,9 @@ import { entryColumns, groupCells } from "./quarantine-list.ts";
 import { listQuarantine } from "../../store/quarantine/list-quarantine.ts";
 import type { QuarantineRow } from "../../store/quarantine/quarantine-row.ts";
 import { countByRoute, countEncoded, encodedText } from "../../store/quarantine/selection.ts";
+import { renewAdvice } from "../../operate/describe-fate.ts";
+import { fateOf } from "../../store/quarantine/fate.ts";
+import { isRowId } from "../../store/safe-text.ts";
 import type { Store } from "../../store/store.ts";
 
 interface Options extends QuarantineFilter, DecisionOptions {
@@ -128,10 +131,12 @@ async function decideEach({ io, admin, store, kind, options }: Work, ids: readon
     try {
       // First, because a message that is applied no longer has a route.
       const [{ route } = {}] = await listQuarantine(store, { ids: [id], status: "all" });
+      const expires = kind !== "discard" && isRowId(id) && (await fateOf(store, id))?.isPastLifetime === true;
       const decision = await admin.decide(kind, id, decider);
       if (options.json) io.print(JSON.stringify({ id, decision, kind, route }));
       const which = `Entry ${printable(id)}${route === undefined ? "" : ` of the route ${printable(route)}`}`;
-      io.say(`${which}: ${kind === "discard" ? "discarded" : "will be processed again"}.`);
+      if (expires) io.say(`${which}: its lifetime has ended, so it expires unsent. ${renewAdvice}`);
+      else io.say(`${which}: ${kind === "discard" ? "discarded" : "will be processed again"}.`);
     } catch (error) {
       if (!(error instanceof InboxError) || error.retryable) throw error;
       const { code, message } = error;

@@ -45,7 +45,8 @@ waiting. An effect's delayMs is cut short only if you pass that effect's id. A
 handler that returned retryIn runs now, and may ask for another delay.
 
 With --destination, --retry-now also ends the backoff after the destination's
-failures. A pause ends only with "inbox resume".
+failures. With --tenant, the backoffs of other tenants' recipients stay. A pause
+ends only with "inbox resume".
 
 Examples:
   $ inbox waiting --consumer accounting

@@ -17,6 +17,7 @@ import {
   type ShownHistory,
   type ShownOpened,
 } from "../../operate/show-history.ts";
+import { tenantsWireId } from "../../store/explain/by-wire-id.ts";
 import { bodyLine } from "./body-output.ts";
 import { cell, factLines, type Value } from "./table.ts";
 import { printedCommand } from "../../message/printed-command.ts";
@@ -54,6 +55,7 @@ export function explanationLines(
     ["route", one.route],
     ["destination", one.destination],
     ["tenant", one.tenant],
+    ["idempotency key", tenantsWireId(one)],
     ["producer", one.producer],
     [
       "state",
@@ -139,6 +141,7 @@ const short = (text: string): string => cell(text, 200);
 
 function attemptLine({ at, outcome, code, error, status, tookMs }: AttemptRow): string {
   if (code === "cancelled") return `${at.toISOString()} cancelled`;
+  if (code === "renewed") return `${at.toISOString()} expired, and was given a new lifetime`;
   const facts = [code, status && `status ${status}`, tookMs && `${tookMs} ms`, error && short(error)];
   return `${at.toISOString()} ${[outcome, ...facts.filter(Boolean)].join(", ")}`;
 }

@@ -1,6 +1,6 @@
 import type { Identity } from "../../message/message.ts";
 import { hexArray, textArray } from "../array.ts";
-import { query, type StoreCore } from "../connection.ts";
+import { query, queryByIndex, type StoreCore } from "../connection.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 
 /** How an effect ended, or that it did not. */
@@ -63,4 +63,21 @@ export async function effectEnds(
       row.result === undefined ? row : { ...row, result: await store.sealer.openText(row.result) },
     ),
   );
+}
+
+/** By attempt_digest. */
+const statusesSql = `
+select d.digest, a.status
+  from unnest($1::text::text[]) as d (digest)
+ cross join lateral (select a.status from inbox.attempt a where a.digest = d.digest::uuid and a.status is not null order by a.at desc limit 1) a`;
+
+/** The last status that each of these effects has got, by its digest. */
+export async function lastStatuses(
+  store: StoreCore,
+  digests: readonly string[],
+): Promise<Map<string, number>> {
+  const rows = await queryByIndex<{ digest: string; status: number }>(store, statusesSql, [
+    textArray(digests),
+  ]);
+  return new Map(rows.map(({ digest, status }) => [digest, status]));
 }

@@ -103,13 +103,13 @@ type Texts = Readonly<Partial<Record<"error" | "result" | "group" | "shape", str
 
 /** Texts may quote a body, so they are encrypted if bodies are. */
 async function textsOf(sealer: Sealer, verdict: Verdict): Promise<Texts> {
-  const { action, code = "", error, result } = verdict;
+  const { action, code = "", error, result, status } = verdict;
   const kept = result === undefined ? {} : { result: await sealer.sealText(safeText(result, resultLimit)) };
   if (error === undefined) return kept;
   const text = safeText(error, errorLimit);
   const sealed = await sealer.sealText(text);
   if (action !== "quarantine") return { ...kept, error: sealed };
-  const { group, shape } = errorShape(code, text);
+  const { group, shape } = errorShape(status === undefined ? code : `${code} ${status}`, text);
   return { ...kept, error: sealed, group, shape: await sealer.sealText(shape) };
 }
 

@@ -5,6 +5,7 @@ import { storableKey } from "../../message/check-message.ts";
 import { showValue } from "../../message/show-value.ts";
 import { textArray } from "../array.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
+import { digestIn, findByWireId } from "../explain/by-wire-id.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { readRouteNames } from "../queue/route-names.ts";
 import { comparable } from "../safe-text.ts";
@@ -34,7 +35,7 @@ export interface HistoryFilter<Outcome = HistoryOutcome> {
   readonly tenant?: string | undefined;
   /** Only from this producer. */
   readonly producer?: string | undefined;
-  /** Only with this id. */
+  /** Only with this id. For an effect, it may be the `sha256-…` under which it was sent. */
   readonly messageId?: string | undefined;
   /** Only of this type. */
   readonly type?: string | undefined;
@@ -75,6 +76,7 @@ const ofRoute = "h.consumer = split_part(r.name, chr(31), 1) and h.source = spli
 
 /** What leads a scan, and the condition of its index. Parameter 1 holds the forms of the value, or the consumer and source of each route. */
 const leads = {
+  digest: "h.digest = r.name::uuid",
   key: "h.message_key = r.name",
   tenant: "h.tenant = ($1::text::text[])[1] and h.tenant <> ''",
   type: "h.message_type = r.name",
@@ -182,8 +184,15 @@ export async function* scanHistory<Outcome extends string = HistoryOutcome>(
   );
   if (routes.length === 0) return;
   const names = await readRouteNames(store);
-  const given = { key: storableKey(filter.key), tenant: filter.tenant || undefined, type: filter.type };
-  const lead = (["key", "tenant", "type"] as const).find(
+  const sentAs = filter.destination && (await findByWireId(store, { id: filter.messageId }, "history"));
+  const digestSought = sentAs ? digestIn(filter.messageId) : undefined;
+  const given = {
+    digest: digestSought,
+    key: storableKey(filter.key),
+    tenant: filter.tenant || undefined,
+    type: filter.type,
+  };
+  const lead = (["digest", "key", "tenant", "type"] as const).find(
     (name) => erased !== "only" && given[name] !== undefined,
   );
   const ofRoutes = erased === "only" ? "erased" : filter.outcome === "ignored" ? "ignored" : "route";
@@ -192,7 +201,12 @@ export async function* scanHistory<Outcome extends string = HistoryOutcome>(
     lead === "key" || lead === "type" ? await encodedForms(store, lead, comparable(given[lead])!) : [];
   const led = textArray(lead === undefined ? routes : [comparable(given[lead])!, ...encoded]);
   const period = [filter.since?.toISOString() ?? "-infinity", filter.until?.toISOString() ?? "infinity"];
-  const sought = [filter.producer, filter.messageId, filter.type, lead === "key" ? given.key : undefined];
+  const sought = [
+    filter.producer,
+    sentAs ? sentAs.id : filter.messageId,
+    filter.type,
+    erased === "only" ? undefined : given.key,
+  ];
   const rest = [
     ...[filter.outcome, filter.tenant].map(comparable),
     ...sought.map((value) => soughtValue(store, value, decoding)),

@@ -1,6 +1,7 @@
 import { hexArray, textArray } from "../array.ts";
-import { onlyValue, type Connection } from "../connection.ts";
+import { onlyValue, query, type Connection, type StoreCore } from "../connection.ts";
 import { keyDigestsOf } from "../effects/shared-ids.ts";
+import { filterValues, matchesFields, type WaitingFilter } from "../queue/list-waiting.ts";
 import type { EffectHistoryOutcome } from "./destination-history.ts";
 import type { HistoryRow } from "./history-row.ts";
 
@@ -42,6 +43,39 @@ export async function resendEffects(
     isDryRun,
   ];
   return JSON.parse(await onlyValue(tx.rows(resendSql, values))) as ResendAnswer[];
+}
+
+/** The function finds its rows by primary keys and attempt_digest. */
+const renewSql =
+  "select to_json(inbox.renew_effects($1::text::uuid[], $2::text::timestamptz, $3::text::bigint))::text";
+
+/** Gives effects that had expired unsent by `until` a new lifetime, and resolves with their answers. Without a lifetime, it only answers. */
+export async function renewEffects(
+  tx: Connection,
+  digests: readonly string[],
+  { until, lifetimeMs }: { readonly until: Date; readonly lifetimeMs: number | undefined },
+): Promise<readonly ResendAnswer[]> {
+  const values = [hexArray(digests), until.toISOString(), lifetimeMs?.toString()];
+  const answers = JSON.parse(await onlyValue(tx.rows(renewSql, values))) as (ResendAnswer | "later")[];
+  return answers.filter((answer) => answer !== "later");
+}
+
+/** A scan of what waits. */
+const pastLifetimeSql = `
+select replace(w.digest::text, '-', '') as digest from inbox.waiting w
+ where w.state in ('ready', 'scheduled', 'behind') and w.source = '' and ${matchesFields}
+   and w.expires_at >= coalesce($10::text::timestamptz, '-infinity') and w.expires_at < $11::text::timestamptz
+ order by w.position`;
+
+/** The digests of the effects that still wait although their lifetime has ended in this time. */
+export async function pastLifetime(
+  store: StoreCore,
+  { since, until, ...filter }: WaitingFilter & { readonly since?: Date | undefined; readonly until: Date },
+): Promise<readonly string[]> {
+  const values = [...(await filterValues(store, filter)), since?.toISOString(), until.toISOString()];
+  return (await query<{ readonly digest: string }>(store, pastLifetimeSql, values)).map(
+    ({ digest }) => digest,
+  );
 }
 
 /** By primary keys. */

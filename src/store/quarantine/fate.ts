@@ -10,7 +10,8 @@ export interface Fate {
    * `copy`: it is open, and the same payload was repaired before. `alike`: the same without an id, so it may be another message.
    * `unread`: a malformed delivery waits to be read again. `empty`: the format found no message in it. `failed`: it has a newer entry.
    * `done`: it was applied or sent. `moved`: the schema `inbox` is done with it, and its consumer has many schemas. It went on to its
-   * tenant's schema, unless the consumer had only one schema then. `gone`: it no longer waits, and nothing says that it is done.
+   * tenant's schema, unless the consumer had only one schema then. `expired`: the lifetime of the effect has ended.
+   * `gone`: it no longer waits, and nothing says that it is done.
    */
   readonly is:
     | "undecided"
@@ -23,12 +24,15 @@ export interface Fate {
     | "waiting"
     | "done"
     | "moved"
+    | "expired"
     | "gone";
   /** With `failed`: the newer entry. */
   readonly nextId: string | undefined;
   /** With `waiting`: its state, and how many attempts have failed since the decision. */
   readonly state: "ready" | "scheduled" | "behind" | undefined;
   readonly attempts: number | undefined;
+  /** Whether it is an effect that waits or needs a decision past its lifetime. */
+  readonly isPastLifetime?: boolean | undefined;
   /** With `done`. */
   readonly doneAt: Date | undefined;
   /** The id that a repair gave it, while the ledger has it. */
@@ -51,7 +55,10 @@ select case when q.status = 'open' then case when q.reread_by is not null then '
             when later.id is not null then 'failed'
             when w.state is not null then 'waiting'
             when done.at is not null then 'done'
+            when ended.outcome = 'expired' then 'expired'
+            when ended.code in ('endpoint-gone', 'cancelled') then 'discarded'
             else 'gone' end as "is",
+       own.expires_at <= statement_timestamp() as "isPastLifetime",
        later.id::text as "nextId", w.state, w.attempts, done.at as "doneAt", renamed.message_id as "newId",
        renamed.producer as "newProducer", cardinality(q.reread_as) as messages, d.decided_by as "retriedBy", own.source, q.queue
   from inbox.quarantine q
@@ -66,6 +73,7 @@ select case when q.status = 'open' then case when q.reread_by is not null then '
      where w.position = any (q.position || array(select m.position from inbox.message m where m.digest = any (q.reread_as)))
        and w.state in ('ready', 'scheduled', 'behind')
      order by w.position limit 1) w on true
+  left join lateral (select a.outcome, a.code from inbox.attempt a where a.digest = q.digest order by a.at desc limit 1) ended on true
   left join inbox.ledger renamed on renamed.digest = q.repaired_digest and q.repaired_digest is distinct from q.digest
   left join inbox.decision d on d.id = q.reread_by
   left join inbox.waiting own on own.position = q.position

@@ -69,11 +69,16 @@ export async function saveBreakers(
 
 /** By `breaker_pkey`. */
 const liftSql = `
-update inbox.breaker set paused_until = null where queue = $1::text and paused_until > statement_timestamp() returning 1`;
+update inbox.breaker set paused_until = null where queue = $1::text and paused_until > statement_timestamp()
+   and ($2::text is null or name in ('', 'asked') or state ->> 'tenant' = $2::text)
+returning 1`;
 
-/** Lets the next relay that starts try a destination at once. The evidence of an outage stays. Resolves with false if no pause was stored. */
-export const liftStoredPause = async (connection: Connection, destination: string): Promise<boolean> =>
-  (await connection.rows(liftSql, [destinationQueue(destination)])).length > 0;
+/** Lets the next relay that starts try a destination at once. The evidence of an outage stays. With a tenant, the pauses of other recipients stay. Resolves with false if no pause was stored. */
+export const liftStoredPause = async (
+  connection: Connection,
+  destination: string,
+  tenant?: string,
+): Promise<boolean> => (await connection.rows(liftSql, [destinationQueue(destination), tenant])).length > 0;
 
 /** A scan of a small table. A destination can ask for a pause of 7 days. */
 const forgetSql = `

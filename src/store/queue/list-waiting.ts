@@ -3,9 +3,9 @@ import { sealedOverhead } from "../sealer.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { comparable, isRowId, within } from "../safe-text.ts";
-import { endPause } from "../workers/report.ts";
+import { endPause, endTenantsPause } from "../workers/report.ts";
 import { lookAgain } from "./parked.ts";
-import { queueColumns, queueOf, type QueueFilter } from "./queue-name.ts";
+import { destinationQueue, queueColumns, queueOf, type QueueFilter } from "./queue-name.ts";
 import { hasRoute, routeValue, withRoutes } from "./route-names.ts";
 import { givenValue, hasValue, soughtValue } from "../decoded-values.ts";
 
@@ -144,7 +144,7 @@ select ((select count(*) from inbox.waiting w where ${matchesFilter})
               and $8::text is null and $9::text is null))::int as count`;
 
 /** Whether a scheduled row `w` is an effect that waits for its `delayMs`. A `retryIn` needs no such care: its handler runs, and may ask again. */
-const isDelayed = `(w.last_code is null and starts_with(w.queue, '>'))`;
+const isDelayed = `(w.last_code is null and starts_with(w.queue, '>') and w.due_at is distinct from w.put_off_until)`;
 
 /** Whether only one row matches. */
 const namesOneSql = `
@@ -162,6 +162,16 @@ update inbox.waiting w set state = 'ready', due_at = null
                        where ${matchesFilter} and w.state = 'scheduled' and w.due_at > statement_timestamp()
                          and w.due_at is distinct from w.held_until and ($10::boolean or not ${isDelayed})
                        limit 1000 for update skip locked))
+returning w.position::text as "position", case when starts_with(w.queue, '>') then substr(w.queue, 2) end as destination`;
+
+/** By waiting_scheduled. */
+const recallSql = `
+update inbox.waiting w set state = 'ready', due_at = null
+ where w.position = any (array(
+                      select w.position from inbox.waiting w
+                       where w.queue = $1::text and w.state = 'scheduled' and w.due_at > statement_timestamp() and w.due_at = w.put_off_until
+                         and ($2::text is null or w.tenant = $2::text)
+                         for update skip locked))
 returning w.position::text as "position"`;
 
 /** The first nine parameters of a statement with a filter. */
@@ -220,22 +230,30 @@ export const countDelayed = async (store: StoreCore, filter: WaitingFilter): Pro
 /**
  * Lets up to 1,000 scheduled messages and effects run now, and resolves with how many. Their attempts still count, and what
  * waits behind another message keeps waiting. An effect's `delayMs` ends only if the filter names that one effect by its id.
- * If someone names a destination, its pause ends too. Without a `decider`, the caller has recorded the decision.
+ * If someone names a destination, its pauses end too, and with a tenant only those that hold up that tenant.
+ * Without a `decider`, the caller has recorded the decision.
  */
 export async function retryNow(store: StoreCore, filter: WaitingFilter, decider?: Decider): Promise<number> {
   const values = await filterValues(store, filter);
   return transaction(store, async (connection) => {
     const namesOne =
       filter.messageId !== undefined && (await onlyValue<boolean>(connection.rows(namesOneSql, values)));
-    const rows = await connection.rows<{ readonly position: string }>(hurrySql, [...values, namesOne]);
+    const rows = await connection.rows<{ position: string; destination: string | undefined }>(hurrySql, [
+      ...values,
+      namesOne,
+    ]);
     const positions = rows.map(({ position }) => position);
     const { destination, messageId, producer, tenant, key, type, code, route } = filter;
     const hurries =
       (messageId ?? producer ?? tenant ?? key ?? type ?? code ?? route) === undefined ? "all" : "none";
-    const isLifted =
-      decider !== undefined &&
-      destination !== undefined &&
-      (await endPause(connection, destination, hurries));
+    const destinations = new Set([destination, ...(tenant ? rows.map((row) => row.destination) : [])]);
+    let isLifted = false;
+    for (const one of decider === undefined ? [] : destinations)
+      if (
+        one !== undefined &&
+        (await (tenant ? endTenantsPause(connection, one, tenant) : endPause(connection, one, hurries)))
+      )
+        isLifted = true;
     if (positions.length === 0 && !isLifted) return 0;
     if (positions.length > 0) await lookAgain(connection, positions);
     if (decider !== undefined) {
@@ -245,3 +263,21 @@ export async function retryNow(store: StoreCore, filter: WaitingFilter, decider?
     return positions.length;
   });
 }
+
+/** Makes the effects due that relays have put off without an attempt. Call it after the end of the pause that they wait for. */
+export const recallPutOff = (
+  store: StoreCore,
+  destination: string,
+  tenant: string | undefined,
+): Promise<void> =>
+  transaction(store, async (connection) => {
+    const rows = await connection.rows<{ readonly position: string }>(recallSql, [
+      destinationQueue(destination),
+      tenant,
+    ]);
+    if (rows.length > 0)
+      await lookAgain(
+        connection,
+        rows.map(({ position }) => position),
+      );
+  });

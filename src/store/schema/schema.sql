@@ -745,6 +745,8 @@ create table inbox.waiting (
   failed_deliveries integer,
   -- The state of a stored webhook that later ones may overtake: overtaken, isolated or unordered. Read it with webhook_state.
   overtaken_as text collate "C",
+  -- Equals due_at while a relay has put the effect off without an attempt, as for a recipient that is paused.
+  put_off_until timestamp with time zone,
   constraint waiting_due CHECK ((state = 'scheduled'::text) = (due_at IS NOT NULL)),
   constraint waiting_pkey PRIMARY KEY ("position"),
   constraint waiting_state CHECK (state = ANY (ARRAY['ready'::text, 'scheduled'::text, 'behind'::text, 'quarantined'::text, 'discarded'::text]))

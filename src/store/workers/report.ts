@@ -36,7 +36,8 @@ on conflict (id, queue, source) do update
        report = (w.report - '{pausedForMs,lastSentMs,lastError,rateLimited}'::text[]) || excluded.report
                 || case when excluded.report -> 'lastError' is not null and w.report -> 'erased' is distinct from excluded.report -> 'forgot'
                         then '{"lastError": "erased"}' else '{}' end::jsonb
-returning substr(w.queue, 2) as destination, w.report ->> 'tryNow' as "tryNow", w.report ->> 'erased' as erased`;
+returning substr(w.queue, 2) as destination, w.report ->> 'tryNow' as "tryNow", w.report ->> 'tryTenants' as "tryTenants",
+          w.report ->> 'erased' as erased`;
 
 /** By `worker_open`. Reports keep this field. */
 const tryNowSql = `
@@ -44,11 +45,18 @@ update inbox.worker set report = report || $2::text::jsonb
  where queue = $1::text and closed_at is null and lease_until > statement_timestamp()
 returning 1`;
 
+/** The same for one tenant. Several may be asked for between two reports. */
+const tryTenantSql = `
+update inbox.worker set report = report || jsonb_build_object('tryTenants', coalesce(report -> 'tryTenants', '{}') || $2::text::jsonb)
+ where queue = $1::text and closed_at is null and lease_until > statement_timestamp()`;
+
 /** What a relay learns about a destination when it reports. */
 export interface ReportAnswer {
   readonly destination: string;
   /** Changes each time that someone asks to try the destination now. */
   readonly tryNow: string | undefined;
+  /** A JSON object, whose value for a tenant changes each time that someone asks to try that tenant now. */
+  readonly tryTenants?: string | undefined;
   /** Changes each time that someone erases an effect which has failed there. */
   readonly erased: string | undefined;
 }
@@ -73,6 +81,18 @@ export async function endPause(
 ): Promise<boolean> {
   const wasStored = await liftStoredPause(connection, destination);
   if (wasStored) await askRelays(connection, destination, hurries === "all" ? "" : onlyPauses);
+  return wasStored;
+}
+
+/** As `endPause`, but the pauses of other tenants' recipients stay. */
+export async function endTenantsPause(
+  connection: Connection,
+  destination: string,
+  tenant: string,
+): Promise<boolean> {
+  const request = JSON.stringify({ [comparable(tenant)!]: randomUUID() });
+  const wasStored = await liftStoredPause(connection, destination, comparable(tenant));
+  await connection.rows(tryTenantSql, [comparable(destinationQueue(destination)), request]);
   return wasStored;
 }
 

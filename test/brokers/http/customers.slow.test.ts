@@ -181,3 +181,37 @@ test("the recipe of docs/advanced/destinations.md stores a charge's id once, alt
   assert.deepEqual((await database.pool.query("select charge from orders")).rows, [{ charge: "ch_1" }]);
   assert.deepEqual([seen.length, seen[0]!["idempotency-key"]], [2, seen[1]!["idempotency-key"]]);
 });
+
+test("the recipe of docs/advanced/destinations.md turns off an endpoint that is gone", async (t) => {
+  let requests = 0;
+  const server = createServer((_, response) => void (requests++, response.writeHead(410).end()));
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  onTestEnd(t, () => server.close().closeAllConnections());
+  const database = await exampleDatabase(t);
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  await database.pool.query(
+    `create table endpoint as select 'acme' as tenant, '${url}' as url, '${secretOf("acme")}' as secret, true as is_on`,
+  );
+  const recipe = examplesOf("docs/advanced/destinations.md").find((text) => text.includes("turnOff"))!;
+  const rest = `
+    import { defineConsumer } from "transactional-inbox";
+    const shop = defineConsumer({ name: "shop", pool: (url) => new pg.Pool({ connectionString: url }), destinations: { webhooks } });
+    await shop.start({ port: false, signals: false });
+    const tx = new pg.Client(process.env.DATABASE_URL);
+    await tx.connect();
+    for (const id of ["a", "b"]) {
+      await tx.query("begin");
+      await shop.outbox.send(tx, { destination: "webhooks", tenant: "acme", id, json: {} });
+      await tx.query("commit");
+      const ended = "select from endpoint, inbox.inbox_history where not is_on and message_id = $1";
+      while ((await tx.query(ended, [id])).rowCount === 0) await new Promise((resolve) => setTimeout(resolve, 20));
+    }
+    await Promise.all([tx.end(), shop.close()]);`;
+  await runExample(
+    t,
+    database,
+    "gone",
+    recipe.replace("webhookDestination({", "$& allowPrivateAddresses: true,") + rest,
+  );
+  assert.equal(requests, 1);
+});

@@ -17,7 +17,7 @@ for (const name of ["Drizzle on pg", "postgres.js", "Kysely", "Knex", "Prisma 7"
       schema: "public",
       join: joined,
     });
-    onTestEnd(t, () => kit.close().then(close));
+    onTestEnd(t, async () => void (await kit.close().then(close)));
     const shop = await kit.use(
       defineConsumer({
         name: "shop",

@@ -1,5 +1,7 @@
 import { defineConsumer, refused, sent } from "../../../src/index.ts";
+import { lastStatuses } from "../../../src/store/effects/effect-results.ts";
 import { knownEffects } from "../../../src/store/effects/known-effects.ts";
+import { recallPutOff } from "../../../src/store/queue/list-waiting.ts";
 import { downRecipients } from "../../../src/store/stuck/down-recipients.ts";
 import { keepLog } from "../../support/log.ts";
 import type { Operations } from "./message-operations.ts";
@@ -16,6 +18,51 @@ export const resendOperations: Operations = {
       [{ breaker: { inARow: ["0"] } }],
     );
     return downRecipients(store, "customers", 1);
+  },
+  "renew effects, find them by their keys, and try their tenant": async ({
+    store,
+    schema,
+    pool,
+    admin,
+    column,
+  }) => {
+    const consumer = defineConsumer({
+      name: "renewer",
+      schema,
+      pool: store.driver.pool as never,
+      logger: keepLog().logger,
+      routes: {
+        orders: {
+          handler(_, { outbox }) {
+            for (const id of ["expired", "forgotten"])
+              outbox.send({ destination: "hooks", tenant: "acme", id, key: id, json: {}, lifetimeMs: 1 });
+            outbox.send({ destination: "hooks", tenant: "acme", id: "waits", json: {}, delayMs: 600_000 });
+          },
+        },
+      },
+      destinations: { hooks: { history: "1d", deliver: () => sent() } },
+    });
+    const acme = { destination: "hooks", tenant: "acme" };
+    await consumer.route("orders").process({ producer: "web", id: "order", json: {} });
+    await consumer.runDue({ timeLimitMs: 120_000 });
+    await consumer.close();
+    const [digest] = await column(
+      "select replace(digest_of('>hooks', 'acme', 'renewer', 'forgotten')::text, '-', '')",
+    );
+    for (const table of ["effect", "attempt"])
+      await pool.query(`delete from ${table} where digest = $1`, [digest]);
+    await pool.query(
+      "update waiting set expires_at = '2020-01-01', put_off_until = due_at where queue = '>hooks'",
+    );
+    const messageId = `sha256-${String(digest)}`;
+    const found = [
+      (await admin.explain({ id: messageId }))[0]?.id,
+      (await admin.listHistory({ messageId })).rows.length,
+    ];
+    const { queued } = await admin.resend(acme, ann, { atMost: 3, renewForMs: 60_000 });
+    await recallPutOff(store, "hooks", "acme");
+    await admin.retryNow(acme, ann);
+    return [found, queued, [...(await lastStatuses(store, [String(digest)]))]];
   },
   "keep effects, resend them, and erase them": async ({ store, schema, pool, admin, column }) => {
     const consumer = defineConsumer({

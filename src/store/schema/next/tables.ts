@@ -1,4 +1,12 @@
-import type { Step } from "../step.ts";
+import { step, type Step } from "../step.ts";
 
 /** The changes of tables, indexes and views since the last release, in their order. Make each with `step`. */
-export const tableSteps = (): readonly Step[] => [];
+export const tableSteps = (): readonly Step[] => [
+  step(
+    "put-off-effects",
+    ["waiting"],
+    `alter table inbox.waiting add column put_off_until timestamptz;
+comment on column inbox.waiting.put_off_until is
+  'Equals due_at while a relay has put the effect off without an attempt, as for a recipient that is paused.';`,
+  ),
+];

@@ -63,6 +63,7 @@ begin
       with kept as (
         update inbox.waiting w
            set state = v.state, due_at = v.due_at, holds_key = v.holds and w.message_key is not null,
+               put_off_until = case when v.outcome is null then v.due_at end,
                attempts = w.attempts + (v.outcome is not null and v.counts)::int,
                deferrals = case when v.outcome is null then w.deferrals when v.counts then 0 else w.deferrals + 1 end,
                last_failed_at = case when v.outcome is null then w.last_failed_at else failed_at end,

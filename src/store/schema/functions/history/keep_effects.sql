@@ -1,5 +1,5 @@
 -- Adds effects that are ending to the histories of their destinations, in their order. Call it before their rows are deleted. Messages
--- and resends are left out. is_lost: a relay has died with them in hand.
+-- and resends are left out. is_lost: a relay has died with them in hand. The outcome rejected: the effect's endpoint is gone.
 create or replace function inbox.keep_effects(positions bigint[], outcomes text[], who text, is_lost bool)
 returns void
 language plpgsql
@@ -14,7 +14,8 @@ declare
 begin
   -- Row by row, because Citus has no generic plan for an insert that selects.
   for e in
-    select w.*, v.outcome, keeper.source as keeper,
+    select w.*, case when v.outcome = 'rejected' then 'discarded' else v.outcome end as outcome,
+           case when v.outcome = 'rejected' then 'the relay, because its endpoint is gone' else who end as ended_by, keeper.source as keeper,
            coalesce(w.fingerprint, (select f.fingerprint from inbox.effect f where f.digest = w.digest), '') as print,
            (select k.shares_id from inbox.effect_key k where k.digest = w.digest) as shares_id,
            case when v.outcome = 'sent' or is_lost then true
@@ -39,7 +40,7 @@ begin
       (digest, handled_at, outcome, consumer, source, tenant, producer, message_id, message_key, message_type, message_time,
        handler_version, fingerprint_mode, fingerprint, payload_key_id, headers, payload, expires_at, ended_by, may_have_arrived, shares_id)
     values (e.digest, ended_at, e.outcome, e.queue, e.keeper, e.tenant, e.producer, e.message_id, e.message_key, e.message_type,
-            e.message_time, '', coalesce(e.fingerprint_mode, ''), e.print, e.payload_key_id, e.headers, e.payload, e.expires_at, who,
+            e.message_time, '', coalesce(e.fingerprint_mode, ''), e.print, e.payload_key_id, e.headers, e.payload, e.expires_at, e.ended_by,
             e.may_have_arrived, e.shares_id)
     on conflict (digest, source, fingerprint) do update
        set handled_at = excluded.handled_at, outcome = excluded.outcome, expires_at = excluded.expires_at, ended_by = excluded.ended_by,

@@ -1,0 +1,98 @@
+import { ifAllowed } from "../operate/show-history.ts";
+import { destinationHistories } from "../store/history/destination-history.ts";
+import { commandLine } from "./command-line.ts";
+import { entryLink } from "./entries.ts";
+import { historyTable } from "./history-table.ts";
+import { html, type Html } from "./html.ts";
+import { messagePath, shownId } from "./message.ts";
+import { bar, empty, facts, notice, type Page } from "./page.ts";
+import { count, duration, short, time } from "./show.ts";
+import { table } from "./table.ts";
+import { link, placeName, type Visit } from "./visit.ts";
+
+const limit = 10;
+
+/** What waits for one tenant, what needs a decision, and how each of its destinations has last answered. */
+export async function tenantPage(visit: Visit): Promise<Page> {
+  const { admin, store, queues, query, now } = visit;
+  const tenant = query.get("tenant");
+  if (!tenant) return notice(400, "Which tenant?", "The address must name a tenant.");
+  const kept = new Set((await ifAllowed(destinationHistories(store)))?.map((one) => one.destination));
+  const parts: (Html | false)[] = [];
+  for (const destination of new Set([...queues.flatMap((row) => row.destination ?? []), ...kept]))
+    parts.push(await destinationPart(visit, { tenant, destination }, kept.has(destination)));
+  const waiting = await admin.listWaiting({ tenant, limit });
+  const entries = await admin.listQuarantine({ tenant, limit });
+  return {
+    title: `Tenant ${short(tenant, 60)}`,
+    body: html`<div class="title"><p class="dim">Tenant</p><h1>${short(tenant, 200)}</h1></div>
+${parts}
+${table({
+  heading: bar("Waiting, the oldest first", commandLine(visit, ["waiting"], { tenant })),
+  columns: {
+    "Message or effect": "",
+    For: "",
+    Key: "",
+    "Last error": "words",
+    "Next attempt": "",
+    Waited: "n",
+  },
+  rows: waiting.map((row) => ({
+    cells: [
+      html`<a href="${messagePath(visit, { ...row, id: row.messageId })}">${shownId({ ...row, id: row.messageId }, 60)}</a>`,
+      placeName(row),
+      short(row.key ?? "–", 60),
+      short(row.error ?? "–"),
+      row.state === "behind"
+        ? "after an earlier one"
+        : row.dueAt && row.dueAt > now
+          ? time(row.dueAt, now, true)
+          : "now",
+      duration(row.waitedMs),
+    ],
+  })),
+  none: empty("Nothing waits for this tenant."),
+})}
+${table({
+  heading: bar(html`<a href="${link(visit, "entries", { tenant })}">In quarantine</a>`),
+  columns: { "Message or effect": "", For: "", Error: "words", "Last failed": "n" },
+  rows: entries.map((row) => ({
+    cells: [entryLink(visit, row), placeName(row), short(row.error), time(row.lastFailedAt, now)],
+  })),
+})}`,
+  };
+}
+
+/** A tenant's state at one destination, with its actions and its last effects. Nothing if it has no effects there. */
+async function destinationPart(
+  visit: Visit,
+  filter: { readonly tenant: string; readonly destination: string },
+  hasHistory: boolean,
+): Promise<Html | false> {
+  const { admin, me, now } = visit;
+  const waiting = await admin.countWaiting(filter);
+  const failing = (await admin.listWaiting({ ...filter, state: "scheduled" })).find(
+    ({ code }) => code !== undefined,
+  );
+  const [entry] = await admin.listQuarantine({ ...filter, limit: 1 });
+  const ended = hasHistory ? (await admin.listHistory({ ...filter, limit: 5, withinMs: 1_000 })).rows : [];
+  const { producer, messageId: id } = failing ?? entry ?? ended[0] ?? {};
+  if (waiting === 0 && id === undefined) return false;
+  const [one] = id === undefined ? [] : await admin.explain({ ...filter, producer, id });
+  const last = one?.attempts.findLast(
+    ({ outcome, code }) => outcome !== "expired" && code !== "renewed" && code !== "cancelled",
+  );
+  const button = (text: string, path: string, more = {}): Html =>
+    html`<a class="button" href="${link(visit, path, { ...filter, ...more })}">${text}</a>`;
+  const mayDecide = me.may === "decide";
+  return html`<section>${bar(`Effects to ${filter.destination}`)}
+${facts([
+  ["Waiting", html`<a href="${link(visit, "waiting", filter)}">${count(waiting)}</a>`],
+  ["Last attempt", last && time(last.at, now, true)],
+  ["Last status", last?.status?.toString()],
+  ["Last error", last?.error && short(last.error, 500)],
+])}
+<p class="row actions">${mayDecide && waiting > 0 && [button("Try now…", "try"), button("Cancel what waits…", "cancel-matching")]}
+${hasHistory && [mayDecide && [button("Resend…", "resend"), button("Send what expired…", "resend", { renew: "3d" })], button("History", "history")]}</p></section>
+${historyTable(visit, bar(`The last effects to ${filter.destination} that have ended`), ended)}`;
+}

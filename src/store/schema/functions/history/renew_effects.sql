@@ -1,0 +1,75 @@
+-- Says of each of these effects whether it had expired unsent by counted_at, and can get a new lifetime: queued, erased, waiting if it has
+-- one already, reused if it has ended in another way since, or later if it had not expired by then. With a lifetime in milliseconds, it
+-- renews those that can. At read committed.
+create or replace function inbox.renew_effects(digests uuid[], counted_at timestamptz, lifetime bigint)
+returns text[]
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+set plan_cache_mode = force_generic_plan
+as $$
+declare
+  now_at constant timestamptz := clock_timestamp();
+  expires constant timestamptz := now_at + lifetime * interval '1 millisecond';
+  answers text[] := '{}';
+  queued bigint[] := '{}';
+  h inbox.inbox_history;
+  w inbox.waiting;
+  f inbox.effect;
+  new_slot smallint;
+  last_outcome text;
+begin
+  if lifetime is not null then
+    -- As in resend_effects.
+    perform from inbox.inbox_history o where o.digest = any (digests) order by o.digest for update;
+    perform from inbox.effect o where o.digest = any (digests) order by o.digest for update;
+  end if;
+  for n in 1 .. cardinality(digests) loop
+    select o.* into f from inbox.effect o where o.digest = digests[n];
+    if lifetime is not null then
+      perform from inbox.waiting o where o.position = f.position for no key update;
+    end if;
+    select o.* into w from inbox.waiting o where o.position = f.position;
+    select o.* into h from (select * from inbox.inbox_history o where o.digest = digests[n] offset 0) o order by o.handled_at desc limit 1;
+    select a.outcome into last_outcome from inbox.attempt a where a.digest = digests[n] order by a.at desc limit 1;
+    answers[n] := case when w.state in ('ready', 'scheduled', 'behind') and w.expires_at <= counted_at and w.source = '' then 'queued'
+                       when w.state <> 'discarded' then 'waiting'
+                       when h.outcome is distinct from 'expired' or f.requested_at > h.handled_at or last_outcome <> 'expired' then 'reused'
+                       when h.expires_at > counted_at then 'later'
+                       when h.headers is null then 'erased'
+                       else 'queued' end;
+    continue when lifetime is null or answers[n] <> 'queued';
+    if w.position is not null then
+      update inbox.waiting o set expires_at = expires where o.position = w.position;
+      insert into inbox.attempt (at, position, digest, queue, outcome, tenant, producer, message_id, code, result)
+      values (now_at, w.position, w.digest, w.queue, 'failed', w.tenant, w.producer, w.message_id, 'renewed', 'not accepted');
+      continue;
+    end if;
+    if f.position is null then
+      -- The cleanup has deleted its id.
+      f.position := inbox.position_in(inbox.new_positions(1), 1);
+      insert into inbox.effect (digest, position, requested_at, fingerprint, is_declared) values (h.digest, f.position, now_at, h.fingerprint, true);
+    end if;
+    -- Every release takes an effect with such an attempt for ended.
+    delete from inbox.attempt a where a.digest = h.digest and a.outcome = 'expired';
+    last_outcome := case when h.may_have_arrived then 'ambiguous' else 'failed' end;
+    insert into inbox.attempt (at, position, digest, queue, outcome, tenant, producer, message_id, code, result)
+    values (now_at, f.position, h.digest, h.consumer, last_outcome, h.tenant, h.producer, h.message_id, 'renewed', 'not accepted');
+    new_slot := inbox.slot_of(h.message_key, h.digest);
+    -- It gets its old position and holds its key, so that it goes before the later effects that still wait.
+    insert into inbox.waiting
+      (position, queue, slot, state, holds_key, due_at, expires_at, digest, tenant, producer, message_id, message_key, message_type,
+       message_time, headers, payload, payload_key_id, fingerprint, fingerprint_mode)
+    values (f.position, h.consumer, new_slot, 'scheduled', h.message_key is not null, now_at, expires, h.digest, h.tenant, h.producer,
+            h.message_id, h.message_key, h.message_type, h.message_time, h.headers, h.payload, h.payload_key_id, h.fingerprint,
+            nullif(h.fingerprint_mode, ''));
+    queued := queued || f.position;
+  end loop;
+  if cardinality(queued) > 0 then
+    perform inbox.look_again(queued);
+    perform inbox.park_keys(queued);
+  end if;
+  return answers;
+end
+$$;
