@@ -13,6 +13,7 @@ import { finishRepair, repair, sendFaulty } from "../world/repairs.ts";
 import { destination } from "../world/service.ts";
 import { burst, prepareBurst, sendOthers, waitFor } from "../world/traffic.ts";
 import type { World } from "../world/world.ts";
+import { renewal } from "../world/renewal.ts";
 import { cancelWrongMails } from "../world/wrong-mails.ts";
 import { noResults, noRuns, outages, pauseMs, type Event } from "./entry.ts";
 
@@ -124,6 +125,13 @@ export const events = {
       return world.operator.untilDone("history", "resend", ...filter, "--at-most", "999", "--why", "lost");
     },
     finally: checkResent,
+  },
+  renewal: {
+    since: "0.11.0",
+    needs: ["effects"],
+    ownCases: ["stripe", "source"],
+    heldBackBy: outages,
+    ...renewal,
   },
   "failing-destination": {
     needs: ["effects"],

@@ -7,7 +7,8 @@ export async function checkSentHistory({ journal, database, oracle, schemas }: W
   const rows = await database.rows<{ id: string; outcome: string }>(
     schemas
       .map(
-        (schema) => `select message_id as id, outcome from ${schema}.inbox_history where consumer like '>%'`,
+        (schema) =>
+          `select message_id as id, outcome from ${schema}.inbox_history where consumer like '>%' and consumer <> '>customers'`,
       )
       .join(" union all "),
   );

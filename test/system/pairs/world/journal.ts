@@ -118,6 +118,8 @@ export class Journal {
   readonly arrivals: Arrival[] = [];
   /** The ids of the effects that the operator cancels. */
   readonly wrongMails: string[] = [];
+  /** The ids of the effects that have arrived with a new lifetime. */
+  readonly renewed: string[] = [];
   /** The ids of the letters that the operator has retried from quarantine. */
   readonly retried = new Set<string>();
   readonly spans: { readonly event: EventName; readonly from: number; to: number }[] = [];

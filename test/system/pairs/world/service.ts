@@ -96,6 +96,12 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
             deliver: (effect) => receive(world, effect),
             ...(world.has("sent-history", "resend") && { history: "30d" }),
           },
+          ...(world.has("renewal") && {
+            customers: {
+              history: "30d",
+              deliver: ({ id }: Effect) => (world.journal.renewed.push(id), sent()),
+            },
+          }),
         }
       : {},
   });

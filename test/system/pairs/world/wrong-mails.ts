@@ -1,29 +1,34 @@
 import { randomUUID } from "node:crypto";
 import pg from "pg";
-import { createOutbox, postgres } from "transactional-inbox";
+import { createOutbox, postgres, type EffectInput } from "transactional-inbox";
 import { destination } from "./service.ts";
 import type { World } from "./world.ts";
 
-/** Another program requests wrong mails, and the operator cancels them. Their delay outlasts the case, so the oracle finds any that is left. */
-export async function cancelWrongMails(world: World): Promise<void> {
+/** Another program requests effects in the last schema. */
+export async function requestElsewhere(world: World, effects: readonly EffectInput[]): Promise<void> {
   const schema = world.schemas.at(-1)!;
   const payloadKeys = world.features.map(({ consumer }) => consumer?.payloadKeys).find(Boolean);
   const options = "-c default_transaction_read_only=off";
   const pool = new pg.Pool({ connectionString: world.database.url, options }).on("error", () => undefined);
   const outbox = createOutbox({ store: postgres(pool, { schema, payloadKeys }), producer: "reminders" });
-  const mail = () => ({ id: randomUUID(), destination, json: "You owe NaN", delayMs: 300 * 86_400_000 });
   const tx = (await pool.connect()).on("error", () => undefined);
   try {
     await tx.query("begin");
-    const mails = [mail(), mail(), mail()];
-    await outbox.sendAll(tx, mails);
+    await outbox.sendAll(tx, effects);
     await tx.query("commit");
-    world.journal.wrongMails.push(...mails.map(({ id }) => id));
   } finally {
     tx.release();
     await pool.end();
   }
+}
+
+/** Another program requests wrong mails, and the operator cancels them. Their delay outlasts the case, so the oracle finds any that is left. */
+export async function cancelWrongMails(world: World): Promise<void> {
+  const mail = () => ({ id: randomUUID(), destination, json: "You owe NaN", delayMs: 300 * 86_400_000 });
+  const mails = [mail(), mail(), mail()];
+  await requestElsewhere(world, mails);
+  world.journal.wrongMails.push(...mails.map(({ id }) => id));
   const filter = ["--destination", destination, "--text", "owe NaN"];
-  const inSchema = world.has("many-schemas") ? ["--schema", schema] : [];
+  const inSchema = world.has("many-schemas") ? ["--schema", world.schemas.at(-1)!] : [];
   await world.operator.untilDone("cancel", ...filter, ...inSchema, "--at-most", "6", "--why", "a bug");
 }
