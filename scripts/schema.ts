@@ -1,4 +1,4 @@
-// Writes the next step from the files of the functions, schema.sql, and the number of steps. A test fails if one is out of date.
+// Writes the next step from the files of the functions, schema.sql, the list of functions and the number of steps. A test fails if one is out of date.
 // With --freeze, it then moves the steps of `next` into `released`.
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";

@@ -24,8 +24,9 @@ export async function generatedFiles(): Promise<ReadonlyMap<string, string>> {
     return new Map([
       ["src/store/schema/next/functions.ts", stepModule(changed)],
       ["src/store/schema/schema.sql", await liveSchema(pool)],
-      withNumber("src/store/schema/check-schema.ts", /(?<=steps: \{ length: )\d+/, steps),
-      withNumber("docs/operations/upgrading.md", /(?<=^\| )\d+(?= \| [\d.]+, this release)/m, steps),
+      withText("src/store/doctor/lost-definitions.ts", /(?<=^ {2}`)[\w\s]+(?=`\.split)/m, listOf(files)),
+      withText("src/store/schema/check-schema.ts", /(?<=steps: \{ length: )\d+/, steps),
+      withText("docs/operations/upgrading.md", /(?<=^\| )\d+(?= \| [\d.]+, this release)/m, steps),
     ]);
   } finally {
     await pool.end();
@@ -45,8 +46,16 @@ export const functionSteps = (): readonly Step[] => [${list}];
 `;
 }
 
-function withNumber(path: string, place: RegExp, number: number): readonly [string, string] {
+/** The names of the functions, eight on a line. */
+const listOf = (files: readonly { readonly name: string }[]): string =>
+  files
+    .map(({ name }) => name)
+    .sort()
+    .map((name, at) => (at === 0 ? name : `${at % 8 === 0 ? "\n  " : ""} ${name}`))
+    .join("");
+
+function withText(path: string, place: RegExp, value: string | number): readonly [string, string] {
   const text = readProjectFile(path);
-  if (!place.test(text)) throw new Error(`${path} has no number of steps that matches ${String(place)}.`);
-  return [path, text.replace(place, String(number))];
+  if (!place.test(text)) throw new Error(`${path} has nothing that matches ${String(place)}.`);
+  return [path, text.replace(place, String(value))];
 }

@@ -15,7 +15,7 @@ test("the doctor names lost views and functions, and the guide's query brings th
   assert.deepEqual(
     await column("select proname as name from pg_proc where pronamespace = 'inbox'::regnamespace"),
     functionNames().toSorted(),
-    "List each function in lost-definitions.ts.",
+    "Run npm run schema.",
   );
   assert.deepEqual(
     await column("select viewname as name from pg_views where schemaname = 'inbox'"),
