@@ -45,12 +45,15 @@ interface Needs {
 interface Borrowing {
   readonly store: Store;
   readonly log: Log;
+  readonly handlerTimeoutMs: number;
 }
 
 /** A pool of this size has nothing to spare. */
 const tinyPool = 2;
 /** If no transaction of a full pool ends for this long, its handlers may be waiting for each other. */
 const stalledMs = 2_000;
+/** Handlers may also wait for a borrower in the process, as for a cached promise. Only the time shows that. */
+const longestStallMs = 10_000;
 const lookAgainMs = 250;
 const advice = "Use joined(…), or the db or tx that the handler gets.";
 
@@ -72,7 +75,7 @@ export function roomOf(
 /**
  * Hands out the connections of one pool to the transactions of all its consumers. A stall cannot be seen before it has taken its
  * connections, so some always stay free:
- * - a quarter of the pool for the application, from the routes that are its guests;
+ * - a quarter of the pool for the application, from the routes that are its guests. Their first transactions leave it at least one;
  * - one for each route of the same consumer that has none now, up to a quarter of the pool;
  * - the last one, while a handler asks for a second connection. After a deadlock, it stays free for good.
  */
@@ -132,8 +135,10 @@ export class PoolRoom {
   #allows(use: Use): boolean {
     const { uses, forStoring, count } = use.neighbours;
     const size = this.#size - (this.#hasStalled ? 1 : 0);
-    if (use.isGuest && this.#ofGuests >= Math.max(1, Math.floor((3 * size) / 4))) return false;
-    const free = size - forStoring - count;
+    // A route's first transaction may go beyond the guests' part, so that a slow route stops no other.
+    const ofGuests = use.count === 0 ? size - 1 : Math.floor((3 * size) / 4);
+    if (use.isGuest && this.#ofGuests >= Math.max(1, ofGuests)) return false;
+    const free = size - Math.max(forStoring, use.isGuest ? 1 : 0) - count;
     if (use.count < use.lanes || size <= tinyPool) return free > 0 || forStoring === 0;
     let idle = 0;
     for (const other of uses) if (other.count === 0) idle++;
@@ -201,7 +206,11 @@ export class PoolRoom {
   };
 
   /** A handler asks the pool for a connection. In a deadlock, `interrupt` must roll that handler back. */
-  borrow(end: TransactionEnd, { store, log }: Borrowing, interrupt: (error: Error) => void): void {
+  borrow(
+    end: TransactionEnd,
+    { store, log, handlerTimeoutMs }: Borrowing,
+    interrupt: (error: Error) => void,
+  ): void {
     if (this.#size === 1)
       return log.warnOnce(
         `A handler uses a pool whose only connection it holds. If it awaits that query, it times out. ${advice}`,
@@ -210,10 +219,12 @@ export class PoolRoom {
     this.#borrowers.add(end);
     end.onEnd(() => this.#borrowers.delete(end));
     if (this.#stall !== undefined) return;
+    const givesUpAt = performance.now() + Math.min(longestStallMs, handlerTimeoutMs / 2);
     const look = async (): Promise<void> => {
-      // A handler that waits for neither a connection nor a lock is only slow, and will free its connection.
+      // A handler that waits for neither a connection nor a lock is likely only slow, and will free its connection.
       const others = this.#transactions - this.#borrowers.size;
-      const isDeadlock = others === 0 || (await countLockWaiters(store)) >= others;
+      const isDeadlock =
+        others === 0 || performance.now() >= givesUpAt || (await countLockWaiters(store)) >= others;
       if (this.#stall !== stall) return;
       if (!isDeadlock) return void stall.refresh();
       this.#hasStalled = true;

@@ -23,10 +23,12 @@ export function surroundingsOf(
   end: TransactionEnd | undefined,
   interrupt: Interrupt,
 ): Surroundings {
-  const { orm, log } = context.settings;
+  const { orm, log, handlerTimeoutMs } = context.settings;
   const borrow = (): void =>
     end &&
-    PoolRoom.of(context.store).borrow(end, { store: context.store, log }, (error) => interrupt.end(error));
+    PoolRoom.of(context.store).borrow(end, { store: context.store, log, handlerTimeoutMs }, (error) =>
+      interrupt.end(error),
+    );
   return { orm, log, end, borrow, onBorrow: (pool) => void (isLanePool(context, pool) && borrow()) };
 }
 

@@ -37,7 +37,7 @@ export const standardWebhooks: SenderDefinition = {
   faultOfSecret: (secret) =>
     sharedKeyOf(secret) || /^whpk_[\w+/-]{43}=?$/.test(secret)
       ? undefined
-      : "must be whsec_ and base64, or a public key (whpk_)",
+      : `must be whsec_ and base64, or a public key (whpk_)${/^["'`]/.test(secret) ? ", without quotes" : ""}`,
   signatureHeaders: ["webhook", "svix"].flatMap((family) => [
     `${family}-id`,
     `${family}-timestamp`,

@@ -68,3 +68,20 @@ for (const [name, open] of [
     // Only pg can open a connection beside its pool.
     if (name === "pg") assert.equal(alive, true);
   });
+
+test("handlers that fill their pool and await one shared query do not time out", async (t) => {
+  const { inboxWith, pool } = await testInbox(t, { handlerTimeoutMs: 12_000 }, { max: 3 });
+  const inbox = inboxWith({ orm: pool });
+  let begun = 0;
+  let shared: Promise<unknown> | undefined;
+  const outcomes = await Promise.all(
+    ["a", "b", "c"].map((id) =>
+      inbox.process(message(id, { key: id }), async () => {
+        begun++;
+        await until(() => begun >= 3);
+        await (shared ??= pool.query("select 1"));
+      }),
+    ),
+  );
+  assert.deepEqual([new Set(outcomes.map(({ outcome }) => outcome)), begun], [new Set(["applied"]), 4]);
+});

@@ -1,6 +1,7 @@
 // Rule: the inbox is a guest in an application whose client is joined.
 import assert from "node:assert/strict";
 import test from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   createAdmin,
   defineConsumer,
@@ -83,3 +84,24 @@ for (const name of Object.keys(clients)) {
     ]);
   });
 }
+
+for (const name of ["Drizzle on pg", "Prisma 7"])
+  test(`${name}: a route whose vendor is slow leaves a connection for another route, and one for pages`, async (t) => {
+    const scene = await openScene(t, name, joined);
+    const vendor = gate();
+    const waiting: string[] = [];
+    async function handler({ id }: { id: string }) {
+      waiting.push(id);
+      await vendor.opened;
+    }
+    const route = { webhook: github({ verify: false }), handler };
+    const consumer = consumerIn(t, scene, { routes: { slow: route, other: route } });
+    const responses = Array.from({ length: 2 * poolSize }, (_, n) =>
+      consumer.route("slow").fetch(webhookOf(`w${n}`)),
+    );
+    await until(() => waiting.length >= poolSize - 2);
+    await sleep(300);
+    responses.push(consumer.route("other").fetch(webhookOf("other")));
+    await until(() => waiting.includes("other")).finally(() => scene.has("none").finally(vendor.open));
+    await Promise.all(responses);
+  });
