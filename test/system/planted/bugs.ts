@@ -16,7 +16,7 @@ export const bugs: readonly Bug[] = [
   {
     name: "ack-before-commit",
     harm: "A message is acknowledged before COMMIT is answered, so it is lost if the commit fails.",
-    file: "src/inbox/attempt/attempt.ts",
+    file: "src/inbox/attempt/attempt-steps.ts",
     right: "await committed;",
     wrong: "committed.catch(ignore);",
   },

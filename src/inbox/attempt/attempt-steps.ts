@@ -1,0 +1,260 @@
+// The five steps of an attempt, in their order: begin, claim, handle, commit, answer.
+import { hasCode, ignore } from "../../errors.ts";
+import { publish } from "../../observe/events.ts";
+import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
+import { busyLoop } from "../../util/busy-loop.ts";
+import { mayBegin } from "../calls/begin-limit.ts";
+import type { Claimed } from "../claim/claiming.ts";
+import { answerKnown } from "../claim/known.ts";
+import { Blame, blameOf } from "../failure/blame.ts";
+import { runAfterCommit } from "../handlers/after-commit.ts";
+import { Interrupt } from "../handlers/interrupt.ts";
+import {
+  firstFailed,
+  runHandlers,
+  workOf,
+  type SentStatement,
+  type Stage,
+  type Work,
+} from "../handlers/run-handlers.ts";
+import { OutOfTurn } from "../handlers/turns.ts";
+import { waitForHandler } from "../handlers/wait-for-handler.ts";
+import type { Batch } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { settle } from "../settle.ts";
+import { checkLines, GivesWay, isOnTrial } from "../stored-webhooks/give-way.ts";
+import { mayBeStored } from "../stored-webhooks/webhook-rules.ts";
+import type { AttemptState } from "./attempt-state.ts";
+import { beginBatch } from "./begin-batch.ts";
+import { KeyTurn, shortWaitMs } from "./key-turn.ts";
+import { KeyWait } from "./key-wait.ts";
+import { withFreeKeys } from "./put-back.ts";
+import { readPayloads } from "./read-payloads.ts";
+import { renewPause } from "./renew-pause.ts";
+
+/**
+ * Begins the transaction. Keys come before the claim, so that no id is held during a long wait for a key. If others have some of the keys,
+ * it may roll back, and resolves with the batches to try instead.
+ */
+export async function begin(state: AttemptState): Promise<readonly Batch[] | undefined> {
+  const { context, given, way, lane, turn, wait, end, handles } = state;
+  // In a chain, the answer to another message's COMMIT would wait with the claim.
+  state.waitsInClaim =
+    turn !== undefined && given.length === 1 && KeyWait.isContended(context) && lane?.chain.open !== true;
+  const tx = (state.tx = await beginBatch(context, given, {
+    way,
+    lane,
+    turn: handles ? turn : undefined,
+    end,
+  }));
+  if (handles && turn?.hasSeveral === true) {
+    const held = await tx.tryKeys();
+    if (held.size > 0) context.pace.missedKey();
+    const parts = withFreeKeys(context, given, { lane, held });
+    if (parts.length !== 1) return await tx.rollback().then(() => parts);
+    state.batch = parts[0]!;
+  } else if (wait?.hasMissed === true) await wait.lock(tx, true);
+  return undefined;
+}
+
+/**
+ * Stores the ids, and resolves with how many messages are new. Duplicates are answered first, so that they never wait for a key. The pause
+ * is read last, because the wait for a key may be long.
+ */
+export async function claim(state: AttemptState): Promise<number> {
+  const { context, claiming, given, batch, turn, handles } = state;
+  const tx = state.tx!;
+  const begunAt = performance.now();
+  const send = (): Promise<Claimed> => claiming.claim(context, tx, batch);
+  const claimed = await (state.waitsInClaim
+    ? (state.wait ??= new KeyWait(context, turn!)).inClaim(tx, send)
+    : send());
+  state.claimed = claimed;
+  const beginning = tx.begun();
+  if (beginning !== undefined) await beginning;
+  const fresh = noteClaim(context, batch, { claimed, begunAt });
+  checkLines(tx, given, claimed);
+  if (handles && fresh > 0 && !tx.hasKeys())
+    await (state.wait ??= new KeyWait(context, turn!)).lock(tx, false);
+  if (handles && fresh > 0 && context.pause.isOutdated) await renewPause(context, tx);
+  return fresh;
+}
+
+/** Whether the claim has left messages that may run now. `fresh`: how many are new. */
+export const mayHandle = ({ context, claimed, handles }: AttemptState, fresh: number): boolean =>
+  claimed!.open.length > 0 && (fresh === 0 || handles) && !context.pause.isOn && mayBegin(claimed!.open);
+
+/** Runs the handlers of the new messages. The write lock is asked for first, so that their statements queue behind it. */
+export function handle(state: AttemptState): Promise<Work> {
+  const { context, way, lane, turn, tx } = state;
+  state.briefUse?.beginHandler();
+  if (way.plain !== undefined && lane?.writeLock !== undefined)
+    state.missedWriteLock = tx!.queueBehind(lane.writeLock, context.settings.maxTransactionMs + shortWaitMs);
+  // Handlers that share unasked cannot await a call, so their calls wait like any others.
+  return KeyTurn.during(way.plain === undefined ? turn : undefined, runNew.bind(undefined, state));
+}
+
+/**
+ * Commits the ids together with the handlers' work. Before that, it gives back the ids of messages that have not run, or they would count as
+ * applied. Callbacks run afterwards, while the key is still held.
+ */
+export async function commit(state: AttemptState, work: Work): Promise<void> {
+  const { context, claiming, batch, way, lane, turn, end } = state;
+  const tx = state.tx!;
+  if (way.shared) await checkShared(context, { tx, way }, work);
+  if (work.ran.some(isOnTrial)) await endTrial(work);
+  if (work.ran.length < state.claimed!.open.length) await claiming.release(tx, work);
+  // Callbacks may need the connection, and whatever else is left needs the lane.
+  const isLast = work.callbacks.length === 0 && work.ran.length === batch.length;
+  // Its lender waits from `close` to the commit, so no statement may still need the lender's rows then.
+  if (turn?.isCovered === true) await succeeded(work.statements);
+  const borrowing = turn?.close();
+  if (borrowing !== undefined) await waitForBorrowers(context, borrowing);
+  await sendCommit(tx, work.statements, {
+    finished: claiming.finish(tx, work),
+    onSent: isLast ? lane?.passOn : undefined,
+  });
+  end.settle("committed");
+  turn?.committed();
+  claiming.committed?.(context, work);
+  noteCommit(context, batch, work);
+  if (work.callbacks.length > 0) await runAfterCommit(context, work.callbacks, { turn, lane });
+}
+
+/**
+ * Frees the key, so that a caller's next message finds it free, and gives the messages of the committed transaction their outcomes. After a
+ * crash here the broker delivers them again, and their claims show that they are done.
+ */
+export function answer({ context, turn }: AttemptState, { ran, results, behind }: Work): void {
+  turn?.end();
+  for (let i = 0; i < ran.length; i++)
+    settle(context, ran[i]!, { outcome: "applied", settle: "ack", result: results[i] });
+  for (const item of behind) settle(context, item, { outcome: "stored", settle: "ack", waitsFor: "key" });
+}
+
+/** Answers the messages that were known. Returns how many need their handler. */
+function noteClaim(
+  context: LaneContext,
+  { length: size }: Batch,
+  { claimed, begunAt }: { readonly claimed: Claimed; readonly begunAt: number },
+): number {
+  const fresh = claimed.open.length - claimed.behind.size;
+  publish("claimed", { consumer: context.name.consumer, size, fresh, ms: performance.now() - begunAt });
+  answerKnown(context, claimed.known);
+  context.sharing.claimed(size, fresh);
+  return fresh;
+}
+
+/** The wait has a limit, because a borrower's deferred trigger may be waiting for a row of this transaction. */
+export const waitForBorrowers = (context: LaneContext, commits: Promise<unknown>): Promise<unknown> =>
+  waitForHandler(context, (over) => Promise.race([commits, over]));
+
+/**
+ * Reads the payloads of the new messages and runs their handlers. Throws a `Blame` if the work cannot be
+ * committed.
+ */
+async function runNew(state: AttemptState): Promise<Work> {
+  const { context, way, turn, end } = state;
+  const tx = state.tx!;
+  const claimed = state.claimed!;
+  const { open, behind, later } = claimed;
+  const resting = mayBeStored(open[0]!) ? busyLoop.rest() : undefined;
+  if (resting !== undefined) await resting;
+  const interrupt = new Interrupt(context, tx, open);
+  if (turn !== undefined) turn.interrupt = (error) => interrupt.end(error);
+  try {
+    const aside = behind.size > 0 || (later !== undefined && later.size > 0);
+    const fresh = aside ? open.filter((item) => !behind.has(item) && later?.has(item) !== true) : open;
+    const reading = readPayloads(context, fresh, way);
+    const readable = reading instanceof Promise ? await reading : reading;
+    const work = workOf(claimed, readable, await runHandlers(context, { tx, interrupt, way, end }, readable));
+    const { route } = context.settings;
+    publish("handled", {
+      consumer: context.name.consumer,
+      size: work.ran.length,
+      ms: work.workMs,
+      ...(route && { route: route.name }),
+    });
+    return work;
+  } catch (error) {
+    const { item, failure } = blameOf(error);
+    // An ORM does not tell that the connection of its transaction is lost.
+    if (tx.db !== undefined) await tx.healthy(true);
+    // A lost connection makes handlers fail in any way.
+    throw new Blame(interrupt.lost() ?? failure, item);
+  } finally {
+    interrupt.close();
+  }
+}
+
+/** Waits for the statements of a shared transaction. Throws if one has failed, or if a migration has come since their review. */
+async function checkShared(
+  { sharing }: LaneContext,
+  { tx, way: { plain } }: Pick<Stage, "tx" | "way">,
+  { ran, statements }: Work,
+): Promise<void> {
+  const holds = plain === undefined || ran.length < 2 ? undefined : tx.stillPlain(plain);
+  holds?.catch(ignore);
+  await succeeded(statements);
+  if ((await holds) !== false) return;
+  sharing.profileOf(ran[0]!.handler).outdated(plain);
+  throw new OutOfTurn();
+}
+
+/** Waits for statements, and throws the `Blame` of the first that has failed. */
+async function succeeded(statements: readonly SentStatement[]): Promise<void> {
+  const blame = await firstFailed(statements);
+  if (blame !== undefined) throw blame;
+}
+
+/** A trial has worked only if its statements have. */
+async function endTrial({ ran, statements }: Work): Promise<never> {
+  await succeeded(statements);
+  throw new GivesWay(ran.filter(isOnTrial));
+}
+
+interface Committing {
+  /** The statement that marks the messages as done. */
+  readonly finished: Promise<void> | undefined;
+  /** Called when COMMIT is sent, unless a handler's statement before it may still take long. */
+  readonly onSent: (() => void) | undefined;
+}
+
+/**
+ * Sends COMMIT right behind the statements, without waiting for their answers: if one of them failed, the
+ * server rolls back and says so. It waits only if a statement expects a number of rows, or if the driver may
+ * have refused one. Throws a `Blame` if nothing was committed, or if that is unknown.
+ */
+async function sendCommit(
+  tx: LaneTransaction,
+  statements: readonly SentStatement[],
+  { finished, onSent }: Committing,
+): Promise<void> {
+  finished?.catch(ignore);
+  const returned = statements.some(({ ofHandler }) => ofHandler);
+  const waits =
+    (returned && !tx.sendsAll()) || statements.some(({ statement }) => statement.expectRows !== undefined);
+  if (waits) await succeeded(statements);
+  try {
+    const committed = tx.commit();
+    if (waits || !returned) onSent?.();
+    await committed;
+  } catch (error) {
+    const blame = await firstFailed(statements);
+    // The statement that ran when the connection ended is the first one without an answer.
+    if (hasCode(error, "commit-unknown")) throw new Blame(error, blame?.item);
+    if (blame !== undefined) throw blame;
+    // If `finished` failed, it says why the server refused the commit.
+    await finished;
+    throw error;
+  }
+}
+
+function noteCommit(context: LaneContext, batch: Batch, { ran, left, startedAt }: Work): void {
+  const ms = performance.now() - startedAt;
+  publish("committed", { consumer: context.name.consumer, size: ran.length, ms });
+  // If time ran out, no more messages would have fitted than ran.
+  const size = left.length > 0 ? ran.length : batch.length;
+  context.pace.ended(size, { ran: ran.length, workMs: ms });
+  context.suspects.clear(ran);
+}
