@@ -21,12 +21,6 @@ if (name === "reconcile") {
 } else if (name === "resend") {
   const { benchResend } = await import("./resend.ts");
   await benchResend({ rows: quick ? 2_000 : 20_000 });
-} else if (name === "cancel") {
-  const { benchCancel } = await import("./cancel.ts");
-  await benchCancel({ rows: quick ? 2_000 : 20_000 });
-} else if (name === "rekey") {
-  const { benchRekey } = await import("./rekey.ts");
-  await benchRekey({ rows: quick ? 1_000 : 20_000 });
 } else if (name === "pages") {
   const { benchPages } = await import("./pages.ts");
   const prismaClient = process.env["PRISMA_CLIENT"]!;
@@ -36,7 +30,7 @@ if (name === "reconcile") {
   await benchIdSize(quick ? 5_000 : 100_000);
 } else {
   process.stderr.write(
-    `There is no benchmark "${name}". Choose from after-crash, cancel, cold-start, id-size, idle, pages, reconcile, recovery, rekey, resend and tenants, ` +
+    `There is no benchmark "${name}". Choose from after-crash, cold-start, id-size, idle, pages, reconcile, recovery, resend and tenants, ` +
       "or choose a workload with --only.\n",
   );
   process.exitCode = 2;

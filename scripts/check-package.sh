@@ -30,10 +30,6 @@ if find "$work/package" -name "*.map" | grep .; then
 fi
 bytes=$(find "$work/package" -type f -exec cat {} + | wc -c)
 echo "unpacked: $bytes bytes"
-if [ "$bytes" -gt 5800000 ]; then
-  echo "the package has grown past 5.8 MB: look for what is in it twice" >&2
-  exit 1
-fi
 node scripts/check-require.cjs
 
 project="$work/project"

@@ -425,12 +425,7 @@ test("modules hold no state, except what is listed with a reason", () => {
   assert.deepEqual(state.sort(), Object.keys(sharedState).sort());
 });
 
-test("files are named in kebab-case; one with 400 lines or more gets a warning", (t) => {
-  for (const file of files) {
-    const lines = readFileSync(file, "utf8").split("\n").length;
-    if (lines >= 400)
-      t.diagnostic(`Warning: src/${nameOf(file)}.ts has ${lines} lines. Consider splitting it.`);
-  }
+test("files are named in kebab-case", () => {
   assert.deepEqual(
     files.map(nameOf).filter((name) => !/^(\.?[a-z0-9-]+\/)*[a-z0-9-]+$/.test(name)),
     [],

@@ -11,10 +11,6 @@ const { LEDGER_URL, AMQP_URL, QUEUE, RECEIPTS_URL } = process.env;
 const ledger = defineConsumer({
   name: "ledger",
   pool: () => new pg.Pool({ connectionString: LEDGER_URL, max: 12 }),
-  // Normally a message or an effect is given up if its process has died several times. Here processes are killed on purpose.
-  maxCrashes: 1_000,
-  // How soon a killed process counts as dead. Keep the default of 10 s in production.
-  workerLeaseMs: 2_000,
   routes: {
     orders: {
       // The prefetch is a fixed number: changing it would make the next consumer of the queue the active one.

@@ -21,8 +21,4 @@ export const orders = defineConsumer({
       },
     },
   },
-  // How soon another relay takes over from a killed one. Keep the default of 10 s in production.
-  workerLeaseMs: 2_000,
-  // Normally an effect is refused if its relay has died several times while sending it. Here relays are killed on purpose.
-  maxCrashes: 1_000,
 });

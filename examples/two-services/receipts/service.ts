@@ -1,5 +1,5 @@
 // Another company's service, without an inbox: it writes a receipt for each request, and counts requests by idempotency
-// key. Receipts are in a file, so that this service can be killed like the others.
+// key. Receipts are in a file, so that they survive a restart.
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
