@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type pg from "pg";
 import { bundle } from "../scripts/bundle.ts";
-import { createInbox, migrate, postgres, sql, type PayloadKeys } from "../src/index.ts";
+import { createInbox, migrate, postgres, sql } from "../src/index.ts";
 import { runInbox } from "../test/cli/run-inbox.ts";
 import { admin, benchPool, benchServer, freshSchema } from "./setup.ts";
 
@@ -26,7 +26,7 @@ export interface BulkCommand {
   readonly config: string;
   /** The table that `fill` writes to. */
   readonly table: string;
-  readonly traffic: { readonly payload: string; readonly payloadKeys?: PayloadKeys };
+  readonly traffic: { readonly payload: string };
   fill(backlog: Backlog): Promise<void>;
   args(rows: number): readonly string[];
   isDone(backlog: Backlog, stdout: string): boolean | Promise<boolean>;
@@ -43,8 +43,8 @@ async function measure(url: string, command: BulkCommand, rows: number): Promise
   const config = await bundle(resolve(command.config));
   const { schema, drop } = await freshSchema(url, callers);
   const pool = benchPool(url, schema, callers + 2, true);
-  const { payload, ...keys } = command.traffic;
-  const live = createInbox({ store: postgres(pool, { schema, ...keys }), consumer: "shop" });
+  const { payload } = command.traffic;
+  const live = createInbox({ store: postgres(pool, { schema }), consumer: "shop" });
   const message = () => ({ producer: "web", id: randomUUID(), payload });
   async function rateDuring(work: Promise<unknown>): Promise<number> {
     const started = performance.now();

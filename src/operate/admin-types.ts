@@ -24,7 +24,7 @@ import type { Found } from "./find.ts";
 import type { RedactionOptions } from "./redact.ts";
 import type { RetentionStatus } from "./retention/retention-status.ts";
 import type { RepairInput } from "./repair-message.ts";
-import type { WaitingPage, WaitingSearchOptions } from "./search-waiting.ts";
+import type { WaitingPage, WaitingSearch, WaitingSearchOptions } from "./search-waiting.ts";
 import type { RepairPreview, ShownEntry } from "./show-entry.ts";
 import type { ResendFilter, ResendOptions, Resent } from "./resend.ts";
 import type { EffectHistoryListOptions, HistoryListOptions } from "./show-history.ts";
@@ -111,7 +111,7 @@ export interface Admin extends Added<AdminAdditions> {
    * Attempts still count, and what waits behind another message keeps waiting. An effect's `delayMs` ends only if the filter has a
    * `messageId` and matches nothing else. A handler that returned `retryIn` runs now, and may ask for a delay again.
    */
-  retryNow(filter: WaitingFilter, decider?: Decider): Promise<number>;
+  retryNow(filter: WaitingSearch, decider?: Decider): Promise<number>;
 
   /** What could not be processed, newest first. */
   listQuarantine(options?: QuarantineListOptions): Promise<readonly QuarantineRow[]>;

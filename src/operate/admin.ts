@@ -8,7 +8,7 @@ import { countQuarantine, groupQuarantine, listQuarantine } from "../store/quara
 import { mayHaveArrived } from "../store/quarantine/may-have-arrived.ts";
 import { countPurgeable, purge, recordPurge } from "../store/quarantine/purge.ts";
 import { repair, type Repair } from "../store/quarantine/repair.ts";
-import { countWaiting, listWaiting, retryNow } from "../store/queue/list-waiting.ts";
+import { countWaiting, listWaiting } from "../store/queue/list-waiting.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { erase } from "../store/retention/erase.ts";
@@ -35,6 +35,7 @@ import { find } from "./find.ts";
 import { createRedaction } from "./redact.ts";
 import { retentionStatus } from "./retention/retention-status.ts";
 import { bodyOf, repairOf, triedMessage, type RepairChecks, type RepairInput } from "./repair-message.ts";
+import { retryMatching } from "./retry-matching.ts";
 import { searchWaiting } from "./search-waiting.ts";
 import { showEntry, showRepair } from "./show-entry.ts";
 import { resend } from "./resend.ts";
@@ -127,12 +128,7 @@ export function adminWith(
     async retryNow(filter, decider) {
       // It may be given to `map`, or to another function that passes more arguments.
       const checked = typeof decider === "object" ? checkedDecider(decider) : unnamed;
-      let total = 0;
-      for (;;) {
-        const moved = await retryNow(store, withKnownNames("filter.", filter, waitingFields), checked);
-        if (moved === 0) return total;
-        total += moved;
-      }
+      return retryMatching({ store, redaction }, filter, checked);
     },
 
     listQuarantine: (options = {}) =>

@@ -249,3 +249,21 @@ test("the commands share their filters, and refuse those that they would ignore"
   assert.deepEqual([late.code, late.stdout.trim()], [3, "may-have-been-sent in hand"]);
   assert.doesNotMatch(late.stderr, /Cancelled/);
 });
+
+test("retryNow obeys a text", async (t) => {
+  const place = await testOutbox(t);
+  const effects = ["red", "green"].map((id) => ({
+    id,
+    destination: "mail",
+    json: `a ${id} lamp`,
+    delayMs: 600_000,
+  }));
+  await place.commit((tx) => place.outbox.sendAll(tx, effects));
+  await place.pool.query("update waiting set last_code = 'destination-failed'");
+  const admin = createAdmin({ store: place.store });
+  assert.equal(await admin.retryNow({ destination: "mail", text: "Green lamp" }), 1);
+  assert.deepEqual(
+    (await admin.listWaiting({ state: "ready" })).map(({ messageId }) => messageId),
+    ["green"],
+  );
+});

@@ -1,3 +1,4 @@
+import { numberArray } from "../array.ts";
 import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
 import { sealedOverhead } from "../sealer.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
@@ -161,6 +162,7 @@ update inbox.waiting w set state = 'ready', due_at = null
                       select w.position from inbox.waiting w
                        where ${matchesFilter} and w.state = 'scheduled' and w.due_at > statement_timestamp()
                          and w.due_at is distinct from w.held_until and ($10::boolean or not ${isDelayed})
+                         and ($11::text is null or w.position = any ($11::text::bigint[]))
                        limit 1000 for update skip locked))
 returning w.position::text as "position", case when starts_with(w.queue, '>') then substr(w.queue, 2) end as destination`;
 
@@ -227,13 +229,22 @@ export const countWaiting = async (store: StoreCore, filter: WaitingFilter): Pro
 export const countDelayed = async (store: StoreCore, filter: WaitingFilter): Promise<number> =>
   onlyValue(query(store, delayedSql, await filterValues(store, filter)));
 
+interface RetryFilter extends WaitingFilter {
+  /** Only at these positions. */
+  readonly among?: readonly string[] | undefined;
+}
+
 /**
  * Lets up to 1,000 scheduled messages and effects run now, and resolves with how many. Their attempts still count, and what
  * waits behind another message keeps waiting. An effect's `delayMs` ends only if the filter names that one effect by its id.
  * If someone names a destination, its pauses end too, and with a tenant only those that hold up that tenant.
  * Without a `decider`, the caller has recorded the decision.
  */
-export async function retryNow(store: StoreCore, filter: WaitingFilter, decider?: Decider): Promise<number> {
+export async function retryNow(
+  store: StoreCore,
+  { among, ...filter }: RetryFilter,
+  decider?: Decider,
+): Promise<number> {
   const values = await filterValues(store, filter);
   return transaction(store, async (connection) => {
     const namesOne =
@@ -241,11 +252,14 @@ export async function retryNow(store: StoreCore, filter: WaitingFilter, decider?
     const rows = await connection.rows<{ position: string; destination: string | undefined }>(hurrySql, [
       ...values,
       namesOne,
+      among && numberArray(among),
     ]);
     const positions = rows.map(({ position }) => position);
     const { destination, messageId, producer, tenant, key, type, code, route } = filter;
     const hurries =
-      (messageId ?? producer ?? tenant ?? key ?? type ?? code ?? route) === undefined ? "all" : "none";
+      (messageId ?? producer ?? tenant ?? key ?? type ?? code ?? route ?? among) === undefined
+        ? "all"
+        : "none";
     const destinations = new Set([destination, ...(tenant ? rows.map((row) => row.destination) : [])]);
     let isLifted = false;
     for (const one of decider === undefined ? [] : destinations)

@@ -1,0 +1,36 @@
+import { withKnownNames } from "../options/known-options.ts";
+import type { Decider } from "../store/quarantine/decision.ts";
+import { retryNow } from "../store/queue/list-waiting.ts";
+import { waitingFields } from "./admin-fields.ts";
+import { searchFields, searchWaiting, type Reader, type WaitingSearch } from "./search-waiting.ts";
+
+/** `Admin.retryNow`. */
+export async function retryMatching(
+  reader: Reader,
+  search: WaitingSearch,
+  decider: Decider,
+): Promise<number> {
+  const { text, since, until, ...filter } = withKnownNames("filter.", search, searchFields);
+  let total = 0;
+  if ((text ?? since ?? until) === undefined) {
+    for (let moved; (moved = await retryNow(reader.store, filter, decider)) > 0;) total += moved;
+    return total;
+  }
+  const known = Object.fromEntries(Object.entries(filter).filter(([name]) => name in waitingFields));
+  let after: string | undefined;
+  do {
+    const page = await searchWaiting(reader, {
+      ...known,
+      text,
+      since,
+      until,
+      state: "scheduled",
+      after,
+      limit: 1_000,
+    });
+    const among = page.rows.map(({ position }) => position);
+    if (among.length > 0) total += await retryNow(reader.store, { ...filter, among }, decider);
+    after = page.next;
+  } while (after !== undefined);
+  return total;
+}
