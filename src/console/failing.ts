@@ -3,7 +3,7 @@ import { queueOf } from "../store/queue/queue-name.ts";
 import { mostStuck, type Failing } from "../store/stuck/failing.ts";
 import { groupBy } from "../util/group-by.ts";
 import { html, type Html } from "./html.ts";
-import { messagePath } from "./message.ts";
+import { messagePath, tenantLink } from "./message.ts";
 import { bar } from "./page.ts";
 import { count, duration, shape, short } from "./show.ts";
 import { table, type Row } from "./table.ts";
@@ -19,14 +19,23 @@ export function failingTable(visit: Visit, rows: readonly Failing[]): Html | fal
       `${row.waitsFor} ${row.code} ${errorShape(row.code, row.error ?? "").shape} ${row.route} ${queueOf(row)}`,
   );
   const largest = [...causes.values()].sort((a, b) => b.length - a.length).slice(0, mostCauses);
+  const hasTenants = rows.some(({ tenant }) => tenant !== "");
   return table({
     heading: bar(`${count(rows.length, mostStuck)} failed, and not in quarantine`),
-    columns: { Error: "", Messages: "n", For: "", "Waits for": "", Oldest: "", Since: "n" },
-    rows: largest.map((same) => causeRow(visit, same)),
+    columns: {
+      Error: "",
+      Messages: "n",
+      For: "",
+      "Waits for": "",
+      Oldest: "",
+      ...(hasTenants && { "Its tenant": "" }),
+      Since: "n",
+    },
+    rows: largest.map((same) => causeRow(visit, same, hasTenants)),
   });
 }
 
-function causeRow(visit: Visit, same: readonly Failing[]): Row {
+function causeRow(visit: Visit, same: readonly Failing[], hasTenants: boolean): Row {
   const oldest = same[0]!;
   const { code, error = code, messageId: id } = oldest;
   return {
@@ -36,6 +45,7 @@ function causeRow(visit: Visit, same: readonly Failing[]): Row {
       placeName(oldest),
       oldest.waitsFor === "sender" ? "its sender" : "the next attempt",
       html`<a href="${messagePath(visit, { ...oldest, id })}">${short(id, 60)}</a>`,
+      ...(hasTenants ? [tenantLink(visit, oldest.tenant)] : []),
       duration(oldest.forMs),
     ],
   };

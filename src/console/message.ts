@@ -121,7 +121,7 @@ ${facts([
   ["Id", shownId(one, Infinity) === one.id ? undefined : one.id],
   ["Producer", one.producer],
   ["Tenant", one.tenant && tenantLink(visit, one.tenant, Infinity)],
-  ["Idempotency key", tenantsWireId(one)],
+  ["Idempotency key (webhook-id)", tenantsWireId(one)],
   ["Key", named.key && keyLink(visit, named.key, Infinity)],
   ["Type", named.type],
   ["Time", kept?.time],

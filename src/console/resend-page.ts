@@ -9,6 +9,7 @@ import { filterInput } from "./entries.ts";
 import { historyTable } from "./history-table.ts";
 import { timeFields, timeOf } from "./history.ts";
 import { exact, html, type Html } from "./html.ts";
+import { tenantLink } from "./message.ts";
 import { bar, facts, notice, refusal, type Page } from "./page.ts";
 import { hiddenFields } from "./selection.ts";
 import { count, counted } from "./show.ts";
@@ -108,7 +109,7 @@ export async function decideResend(visit: Visit, form: URLSearchParams): Promise
   if (field("confirm").replaceAll(/\D/g, "") !== String(atMost))
     return refuse("Type the number of effects to confirm.");
   const plan = await planIn(visit, at);
-  const { destination } = plan.filter;
+  const { destination, tenant } = plan.filter;
   // A reload sends the form again, and the same effects match as soon as the relay has sent them.
   const other = (await admin.decisions(1_000)).find(
     (one) => one.kind === "resend" && one.subject["destination"] === destination && one.at >= at,
@@ -127,6 +128,6 @@ export async function decideResend(visit: Visit, form: URLSearchParams): Promise
     title,
     tab: "history",
     body: html`<div class="title"><h1>${title}</h1><p>A relay sends them to ${destination}. Its rate limit and pauses apply.</p>${gapNotes(leftOutLines(result))}
-<p><a href="${link(visit, "waiting", { destination })}">What still waits</a> · <a href="${link(visit, "decisions")}">Decisions</a></p></div>`,
+<p>${tenant && html`${tenantLink(visit, tenant)} · `}<a href="${link(visit, "waiting", { destination, tenant })}">What still waits</a> · <a href="${link(visit, "decisions")}">Decisions</a></p></div>`,
   };
 }

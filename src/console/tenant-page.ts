@@ -1,5 +1,6 @@
 import { ifAllowed } from "../operate/show-history.ts";
 import { destinationHistories } from "../store/history/destination-history.ts";
+import { listFailing } from "../store/stuck/failing.ts";
 import { commandLine } from "./command-line.ts";
 import { entryLink } from "./entries.ts";
 import { historyTable } from "./history-table.ts";
@@ -17,6 +18,7 @@ export async function tenantPage(visit: Visit): Promise<Page> {
   const { admin, store, queues, query, now } = visit;
   const tenant = query.get("tenant");
   if (!tenant) return notice(400, "Which tenant?", "The address must name a tenant.");
+  const tried = query.get("tried");
   const kept = new Set((await ifAllowed(destinationHistories(store)))?.map((one) => one.destination));
   const parts: (Html | false)[] = [];
   for (const destination of new Set([...queues.flatMap((row) => row.destination ?? []), ...kept]))
@@ -26,6 +28,7 @@ export async function tenantPage(visit: Visit): Promise<Page> {
   return {
     title: `Tenant ${short(tenant, 60)}`,
     body: html`<div class="title"><p class="dim">Tenant</p><h1>${short(tenant, 200)}</h1></div>
+${tried !== null && html`<p role="status">The relays were asked to try ${short(tried, 60)} for this tenant. Reload the page in a few seconds to see the result.</p>`}
 ${parts}
 ${table({
   heading: bar("Waiting, the oldest first", commandLine(visit, ["waiting"], { tenant })),
@@ -69,19 +72,24 @@ async function destinationPart(
   filter: { readonly tenant: string; readonly destination: string },
   hasHistory: boolean,
 ): Promise<Html | false> {
-  const { admin, me, now } = visit;
+  const { admin, store, me, now } = visit;
   const waiting = await admin.countWaiting(filter);
-  const failing = (await admin.listWaiting({ ...filter, state: "scheduled" })).find(
-    ({ code }) => code !== undefined,
+  const failing = (await listFailing(store, { destination: filter.destination })).filter(
+    ({ tenant }) => tenant === filter.tenant,
   );
-  const [entry] = await admin.listQuarantine({ ...filter, limit: 1 });
+  const oldest = await admin.listWaiting({ ...filter, limit: 1 });
+  const entries = await admin.listQuarantine({ ...filter, limit: 1 });
   const ended = hasHistory ? (await admin.listHistory({ ...filter, limit: 5, withinMs: 1_000 })).rows : [];
-  const { producer, messageId: id } = failing ?? entry ?? ended[0] ?? {};
-  if (waiting === 0 && id === undefined) return false;
-  const [one] = id === undefined ? [] : await admin.explain({ ...filter, producer, id });
-  const last = one?.attempts.findLast(
-    ({ outcome, code }) => outcome !== "expired" && code !== "renewed" && code !== "cancelled",
-  );
+  if (waiting + entries.length + ended.length === 0) return false;
+  const newestFailing = failing.sort((a, b) => Number(b.lastFailedAt) - Number(a.lastFailedAt)).slice(0, 1);
+  const attempts = [];
+  for (const { producer, messageId: id } of [...newestFailing, ...oldest, ...entries, ...ended])
+    if (id !== undefined)
+      attempts.push(...((await admin.explain({ ...filter, producer, id }))[0]?.attempts ?? []));
+  const last = attempts
+    .filter(({ outcome, code }) => outcome !== "expired" && code !== "renewed" && code !== "cancelled")
+    .sort((a, b) => Number(a.at) - Number(b.at))
+    .at(-1);
   const button = (text: string, path: string, more = {}): Html =>
     html`<a class="button" href="${link(visit, path, { ...filter, ...more })}">${text}</a>`;
   const mayDecide = me.may === "decide";
@@ -92,7 +100,8 @@ ${facts([
   ["Last status", last?.status?.toString()],
   ["Last error", last?.error && short(last.error, 500)],
 ])}
-<p class="row actions">${mayDecide && waiting > 0 && [button("Try now…", "try"), button("Cancel what waits…", "cancel-matching")]}
-${hasHistory && [mayDecide && [button("Resend…", "resend"), button("Send what expired…", "resend", { renew: "3d" })], button("History", "history")]}</p></section>
+<p class="row actions">${mayDecide && hasHistory && button("Send what expired…", "resend", { renew: "3d" })}
+${mayDecide && waiting > 0 && [button("Try now…", "try"), button("Cancel what waits…", "cancel-matching")]}
+${hasHistory && [mayDecide && button("Resend…", "resend"), button("History", "history")]}</p></section>
 ${historyTable(visit, bar(`The last effects to ${filter.destination} that have ended`), ended)}`;
 }

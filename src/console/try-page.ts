@@ -42,7 +42,7 @@ export async function decideTry(visit: Visit, form: URLSearchParams): Promise<Pa
   const tenant = visit.query.get("tenant");
   if (tenant) {
     await visit.admin.retryNow({ destination, tenant }, decider);
-    return link(visit, "tenant", { tenant });
+    return link(visit, "tenant", { tenant, tried: destination });
   }
   const asked = await tryDestinationNow(visit.store, destination, decider);
   return asked ? link(visit, "", { tried: destination }) : noRelay(destination);

@@ -10,12 +10,23 @@ import {
 } from "../store/history/destination-history.ts";
 import { scanHistory } from "../store/history/find-history.ts";
 import type { HistoryRow } from "../store/history/history-row.ts";
-import { renewEffects, resendEffects, type ResendAnswer } from "../store/history/resend-effects.ts";
+import {
+  extendLifetimes,
+  renewEffects,
+  resendEffects,
+  type ResendAnswer,
+} from "../store/history/resend-effects.ts";
 import { amendDecisionIn, insertDecision, type Decider } from "../store/quarantine/decision.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { databaseTime } from "../store/replay/find-records.ts";
 import { checkedDecider } from "./decider.ts";
-import { countGivenUp, expiredEffects, type EndedFilter, type Unsent } from "./unsent-effects.ts";
+import {
+  countGivenUp,
+  expiredEffects,
+  waitingFilterOf,
+  type EndedFilter,
+  type Unsent,
+} from "./unsent-effects.ts";
 
 /** Which sent effects of a destination's history to send again. Everything that is given must match. */
 export interface ResendFilter {
@@ -101,6 +112,7 @@ const risks = [
 const risksOfRenewal = [
   "These effects were not meant to be sent so late, and your program may have acted on their expiry.",
   "They go before the effects of their key that still wait, but after those that the receiver has got meanwhile.",
+  "Effects that match the filter and still wait get at least the same lifetime, so that none expires behind these.",
 ];
 
 const partSize = 500;
@@ -231,7 +243,7 @@ export async function carryOutResend(
   plan: ResendPlan,
   { onProgress, ...decider }: Decider & Pick<ResendOptions, "onProgress">,
 ): Promise<Resent> {
-  const { filter, preview, renewForMs } = plan;
+  const { filter, preview, renewForMs, countedAt } = plan;
   const { destination } = filter;
   const { matched } = preview;
   if (matched === 0) return { ...preview, queued: 0, decision: undefined };
@@ -241,6 +253,11 @@ export async function carryOutResend(
     subject: { ...filter, renewForMs, matched, queued: 0 },
   };
   const decision = await transaction(store, (tx) => insertDecision(tx, decider, decided));
+  if (renewForMs !== undefined) {
+    const from = new Date(countedAt.getTime() + 1);
+    const to = new Date(from.getTime() + renewForMs);
+    await extendLifetimes(store, await waitingFilterOf(store, filter), { from, to });
+  }
   const counts = noAnswers();
   for await (const part of partsOf(store, plan, false)) {
     const answers = await transaction(store, async (tx) => {

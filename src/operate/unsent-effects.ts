@@ -13,19 +13,24 @@ export type EndedFilter = ResendFilter & { readonly until: Date };
 
 const partSize = 500;
 
+/** What waits belongs to no history yet. If consumers share the destination, its producer tells whose it is. */
+export async function waitingFilterOf(
+  store: StoreCore,
+  { consumer, ...filter }: EndedFilter,
+): Promise<Omit<EndedFilter, "consumer">> {
+  const histories = (await destinationHistories(store)).filter(
+    (one) => one.destination === filter.destination,
+  );
+  return { ...filter, producer: filter.producer ?? (histories.length > 1 ? consumer : undefined) };
+}
+
 /** Yields the digests of the effects whose lifetime has ended unsent in the filter's time, in parts, the oldest first. */
 export async function* expiredEffects(
   store: StoreCore,
   filter: EndedFilter,
 ): AsyncGenerator<readonly string[]> {
-  const { consumer, ...ofWaiting } = filter;
-  const histories = (await destinationHistories(store)).filter(
-    (one) => one.destination === filter.destination,
-  );
-  // What waits belongs to no history yet. If consumers share the destination, its producer tells whose it is.
-  const producer = filter.producer ?? (histories.length > 1 ? consumer : undefined);
   // These are read first and yielded last. A relay may move any of them to the history meanwhile.
-  const waiting = await pastLifetime(store, { ...ofWaiting, producer });
+  const waiting = await pastLifetime(store, await waitingFilterOf(store, filter));
   const isWaiting = new Set(waiting);
   // A relay notices the end of a lifetime only later.
   const ended = { ...filter, until: undefined, outcome: "expired" } as const;

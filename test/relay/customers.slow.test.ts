@@ -92,7 +92,19 @@ async function service(t: TestContext, respond: Respond, options: Partial<Webhoo
     });
     return stdout + stderr;
   }
-  return { ...seen, ...desk({ store }), pool: place.pool, admin, logged, send, explain, untilState, inbox };
+  const { outbox } = consumer;
+  return {
+    ...seen,
+    ...desk({ store }),
+    pool: place.pool,
+    outbox,
+    admin,
+    logged,
+    send,
+    explain,
+    untilState,
+    inbox,
+  };
 }
 
 function endedEvents(t: TestContext) {
@@ -284,6 +296,64 @@ test("a renewal sends all that a customer has missed, once and in each key's ord
     all.toSorted((a, b) => a.slice(0, 2).localeCompare(b.slice(0, 2)));
   assert.deepEqual([byKey(accepted("acme")), accepted("bolt")], [byKey(ids), []]);
   assert.equal((await admin.listHistory({ ...webhooks, outcome: "sent" })).rows.length, 60);
+});
+
+test("a renewal leaves out what a program has cancelled or replaced after its expiry", async (t) => {
+  const { send, untilState, admin, accepted, pool, outbox } = await service(t, (response) => response.end());
+  for (const id of ["cancelled", "replaced", "forgotten", "undone", "missed"])
+    await send("acme", id, { lifetimeMs: 0 }).then(() => untilState("acme", id, "expired"));
+  await pool.query(
+    "delete from inbox.effect where digest = inbox.digest_of('>webhooks', 'acme', 'shop', 'forgotten')",
+  );
+  const acme = { destination: "webhooks", tenant: "acme" } as const;
+  const tx = await pool.connect();
+  await tx.query("begin");
+  const answers = [
+    await outbox.cancel(tx, { ...acme, id: "cancelled" }),
+    await outbox.replace(tx, { ...acme, id: "replaced", json: {} }),
+    await outbox.cancel(tx, { ...acme, id: "forgotten" }),
+  ];
+  await tx.query("savepoint one");
+  await outbox.cancel(tx, { ...acme, id: "undone" });
+  await tx.query("rollback to one");
+  await tx.query("commit").finally(() => tx.release());
+  assert.deepEqual(answers, ["cancelled", "cancelled", "unknown"]);
+  const { queued, unsent } = await admin.resend(acme, ann, { renewForMs: 600_000, atMost: 5 });
+  assert.deepEqual([queued, unsent?.cancelled], [2, 3]);
+  await until(() => accepted("acme").sort().join() === "missed,undone");
+});
+
+test("a cancellation that races a renewal is obeyed, or fails", async (t) => {
+  const { send, untilState, admin, pool, outbox } = await service(t, (response) =>
+    response.writeHead(404).end(),
+  );
+  const acme = { destination: "webhooks", tenant: "acme" } as const;
+  await send("acme", "a", { lifetimeMs: 0 }).then(() => untilState("acme", "a", "expired"));
+  const tx = await pool.connect();
+  await tx.query("begin isolation level repeatable read; select");
+  await admin.resend(acme, ann, { renewForMs: 600_000, atMost: 1 });
+  const answer = await outbox.cancel(tx, { ...acme, id: "a" }).catch(({ code }: { code: string }) => code);
+  await tx.query("rollback").finally(() => tx.release());
+  assert.equal(answer, "40001");
+});
+
+test("what still waits does not expire behind the renewed effects, unless it is delayed or another tenant's", async (t) => {
+  const { send, untilState, admin, pool } = await service(t, (response) => response.writeHead(404).end());
+  await send("acme", "missed", { lifetimeMs: 0 }).then(() => untilState("acme", "missed", "expired"));
+  const soon = { key: "plan", lifetimeMs: 600_000 };
+  await send("acme", "ends-late", { key: "plan", lifetimeMs: 36_000_000 });
+  await send("acme", "ends-soon", soon);
+  await send("acme", "never-ends", { key: "plan" });
+  await send("acme", "reminder", { lifetimeMs: 600_000, delayMs: 300_000 });
+  await send("bolt", "theirs", soon);
+  await admin.resend({ ...webhooks, tenant: "acme" }, ann, { renewForMs: 7_200_000, atMost: 1 });
+  const { rows } = await pool.query<{ hours: number | null }>(
+    "select round(extract(epoch from expires_at - now()) / 3600)::int as hours from inbox.waiting order by message_id",
+  );
+  assert.deepEqual(
+    rows.map(({ hours }) => hours),
+    [10, 2, 2, null, 0, 0],
+  );
 });
 
 test("the console's lists link to a tenant's page, statuses are causes of their own, and a retry says that an effect has expired", async (t) => {

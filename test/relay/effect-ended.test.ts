@@ -70,14 +70,14 @@ test("a verdict under a lost lease has no event", async (t) => {
   assert.deepEqual(heard, ["there 1  orders sent true false"]);
 });
 
-test("of two verdicts about one effect, only that of the later lease has an event", (t) => {
+test("of two verdicts about one effect, only that of the later lease has an event", async (t) => {
   const heard = hear(t);
   const [lost, held] = [
     taken({ lease: { slot: 0, token: "9" } }),
     taken({ lease: { slot: 0, token: "10" } }),
   ];
   const crashed = verdict(held, { action: "quarantine", outcome: "rejected", code: "crashed" });
-  publishEnds([withEnd("there", held, crashed), withEnd("there", lost, verdict(lost))], []);
+  await publishEnds([withEnd("there", held, crashed), withEnd("there", lost, verdict(lost))], []);
   assert.deepEqual(heard, ["there m1  orders quarantined true false"]);
 });
 

@@ -145,7 +145,7 @@ select ((select count(*) from inbox.waiting w where ${matchesFilter})
               and $8::text is null and $9::text is null))::int as count`;
 
 /** Whether a scheduled row `w` is an effect that waits for its `delayMs`. A `retryIn` needs no such care: its handler runs, and may ask again. */
-const isDelayed = `(w.last_code is null and starts_with(w.queue, '>') and w.due_at is distinct from w.put_off_until)`;
+export const isDelayed = `(w.last_code is null and starts_with(w.queue, '>') and w.due_at is distinct from w.put_off_until)`;
 
 /** Whether only one row matches. */
 const namesOneSql = `

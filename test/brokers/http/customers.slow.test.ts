@@ -212,6 +212,7 @@ test("the recipe of docs/advanced/destinations.md turns off an endpoint that is 
     database,
     "gone",
     recipe.replace("webhookDestination({", "$& allowPrivateAddresses: true,") + rest,
+    {},
   );
   assert.equal(requests, 1);
 });

@@ -55,10 +55,10 @@ for (const [name, open] of [
       await pool.end();
     });
     const leases = `select coalesce(bool_and(lease_until > now()), false) as alive from worker where queue = 'accounting'`;
-    await until(async () => (await observer.query(leases)).rows[0].alive);
+    await until(async () => (await observer.query<{ alive: boolean }>(leases)).rows[0]!.alive);
     const slow = ["a", "b"].map((id) => inbox.process(message(id, { key: id }), () => sleep(9_000)));
     await sleep(8_000);
-    const { alive } = (await observer.query(leases)).rows[0];
+    const { alive } = (await observer.query<{ alive: boolean }>(leases)).rows[0]!;
     await Promise.all(slow);
     assert.deepEqual(
       logged.filter((line) => /does not answer|is back/.test(line)),

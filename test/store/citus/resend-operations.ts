@@ -34,7 +34,7 @@ export const resendOperations: Operations = {
       routes: {
         orders: {
           handler(_, { outbox }) {
-            for (const id of ["expired", "forgotten"])
+            for (const id of ["expired", "forgotten", "cancelled"])
               outbox.send({ destination: "hooks", tenant: "acme", id, key: id, json: {}, lifetimeMs: 1 });
             outbox.send({ destination: "hooks", tenant: "acme", id: "waits", json: {}, delayMs: 600_000 });
           },
@@ -59,6 +59,7 @@ export const resendOperations: Operations = {
       (await admin.explain({ id: messageId }))[0]?.id,
       (await admin.listHistory({ messageId })).rows.length,
     ];
+    await admin.cancel({ ...acme, producer: "renewer", id: "cancelled" }, ann);
     const { queued } = await admin.resend(acme, ann, { atMost: 3, renewForMs: 60_000 });
     await recallPutOff(store, "hooks", "acme");
     await admin.retryNow(acme, ann);

@@ -3,6 +3,25 @@ import { step, type Step } from "../step.ts";
 
 /** The step with the functions that differ from the last release, if any do. */
 export const functionSteps = (): readonly Step[] => [step("functions-0.11.0", [], `
+create or replace function inbox.cancel_expired(queue_name text, identity uuid, who text)
+returns boolean
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+begin
+  -- A role needs no privileges on the history unless the destination has one.
+  if not exists (select from inbox.declared_route d where d.consumer = queue_name and d.keeps_effects is not null) then
+    return false;
+  end if;
+  update inbox.inbox_history h set outcome = 'cancelled', ended_by = who where h.digest = identity and h.outcome = 'expired';
+  return found;
+end
+$$;
+
+comment on function inbox.cancel_expired is 'Marks an effect that has expired as cancelled in its history, so that no renewal sends it. Returns whether there was one. A renewal may have committed just before, so look at the effect again then.';
+
 create or replace function inbox.keep_effects(positions bigint[], outcomes text[], who text, is_lost bool)
 returns void
 language plpgsql
@@ -61,6 +80,38 @@ $$;
 
 comment on function inbox.keep_effects is 'Adds effects that are ending to the histories of their destinations, in their order. Call it before their rows are deleted. Messages and resends are left out. is_lost: a relay has died with them in hand. The outcome rejected: the effect''s endpoint is gone.';
 
+create or replace function inbox.cancel_by(proof text, queue_name text, identity uuid, bundled_id text, who text, is_person bool)
+returns text
+language plpgsql
+set jit = off
+as $$
+declare
+  seen record;
+  effect inbox.waiting;
+  new_id uuid;
+begin
+  seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
+  if seen.standing in ('ended', 'unknown') and inbox.cancel_expired(queue_name, identity, who) then
+    seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
+  end if;
+  effect := seen.effect;
+  if effect.source = '(resend)' and not is_person then
+    return 'already-sent';
+  elsif seen.standing = 'in-hand' then
+    new_id := gen_random_uuid();
+    insert into inbox.cancellation (id, position, queue, slot, pending, tenant, message_key, cancelled_by)
+    values (new_id, effect.position, effect.queue, effect.slot, true, effect.tenant, effect.message_key, who);
+  elsif seen.standing = 'locked' or effect.source = '(resend)' then
+    perform inbox.withdraw_by(queue_name, effect.position, seen.is_lost, who);
+    perform inbox.leave_to_relay(effect, false);
+  end if;
+  return case when seen.standing = 'unknown' then 'unknown'
+              when seen.standing = 'sent' or effect.source = '(resend)' then 'already-sent'
+              when seen.standing = 'in-hand' or seen.unclear then 'may-have-been-sent'
+              else 'cancelled' end;
+end
+$$;
+
 create or replace function inbox.deadlines(positions bigint[], suspects bigint[])
 returns table (effect text, left_ms float8, tried_ms float8, unclear bool)
 language plpgsql
@@ -105,6 +156,71 @@ end
 $$;
 
 comment on function inbox.deadlines is 'For effects that were just taken: how much of their lifetime is left, how long ago their first attempt since the last decision or renewal began, and whether one may have arrived. Records an ambiguous attempt for suspects. No row: no lifetime and no attempt.';
+
+create or replace function inbox.replace_effect(
+  proof text, queue_name text, identity uuid, bundled_id text, new_key text, new_type text, new_time text, new_headers text,
+  new_payload bytea, new_key_id text, new_fingerprint bytea, delay bigint, lifetime bigint, cause uuid, own_cause uuid
+)
+returns text
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  seen record;
+  effect inbox.waiting;
+  now_at timestamptz;
+  due timestamptz;
+  expires timestamptz;
+begin
+  seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
+  -- The caller is told that it will never be sent, and may request another in its place.
+  if seen.standing = 'ended' and not seen.unclear and inbox.cancel_expired(queue_name, identity, null) then
+    seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
+  end if;
+  effect := seen.effect;
+  if effect.source = '(resend)' then
+    return 'already-sent';
+  elsif seen.standing in ('locked', 'in-hand') and new_key is not null and new_key is distinct from effect.message_key then
+    return 'other-key';
+  elsif seen.standing = 'unknown' then
+    return 'unknown';
+  elsif seen.standing = 'sent' then
+    return 'already-sent';
+  elsif seen.standing = 'in-hand' or seen.unclear then
+    return 'may-have-been-sent';
+  elsif seen.standing = 'ended'
+     or exists (select from inbox.cancellation c
+                 where c.queue = queue_name and c.slot = effect.slot and c.position = effect.position and c.pending) then
+    return 'cancelled';
+  elsif cause = any (effect.replaced_for) and own_cause <> all (effect.replaced_for) then
+    -- Another version has done it for this message, and perhaps for later messages since.
+    return 'replaced';
+  end if;
+  if cause is not null and own_cause <> all (coalesce(effect.replaced_for, '{}')) then
+    effect.replaced_for := (array[cause, own_cause] || effect.replaced_for)[1:2000];
+  end if;
+  if effect.state = 'quarantined' then
+    perform inbox.close_entry(effect.position, 'retry', 'The effect was replaced.');
+  end if;
+  now_at := clock_timestamp();
+  due := now_at + coalesce(delay, 0) * interval '1 millisecond';
+  expires := now_at + lifetime * interval '1 millisecond';
+  new_time := coalesce(new_time, inbox.iso_time(due));
+  -- Scheduled even without a delay: the marks of its slot may have passed its position.
+  update inbox.waiting w
+     set state = 'scheduled', due_at = due, expires_at = expires, holds_key = w.message_key is not null, attempts = 0,
+         deferrals = 0, last_failed_at = null, last_code = null, last_error = null, message_type = new_type,
+         message_time = new_time, headers = new_headers, payload = new_payload, payload_key_id = new_key_id,
+         fingerprint = new_fingerprint, replaced_for = effect.replaced_for
+   where w.position = effect.position;
+  -- None of them has arrived. They would count against retry.maxElapsedMs of the new body.
+  delete from inbox.attempt a where a.digest = identity;
+  perform inbox.leave_to_relay(effect, false);
+  return 'replaced';
+end
+$$;
 
 create or replace function inbox.settle(
   queue_name text, done_slots smallint[], done_tokens bigint[], slots smallint[], tokens bigint[], positions bigint[],
@@ -265,6 +381,8 @@ begin
       f.position := inbox.position_in(inbox.new_positions(1), 1);
       insert into inbox.effect (digest, position, requested_at, fingerprint, is_declared) values (h.digest, f.position, now_at, h.fingerprint, true);
     end if;
+    -- A cancellation whose snapshot is older than this renewal fails on that row.
+    update inbox.inbox_history o set outcome = o.outcome where o.digest = h.digest;
     -- Every release takes an effect with such an attempt for ended.
     delete from inbox.attempt a where a.digest = h.digest and a.outcome = 'expired';
     last_outcome := case when h.may_have_arrived then 'ambiguous' else 'failed' end;

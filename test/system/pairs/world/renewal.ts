@@ -5,7 +5,7 @@ import { requestElsewhere } from "./wrong-mails.ts";
 const destination = "customers";
 const ids = ["first", "second", "third"];
 
-export const renewal = {
+export const renewal: Event = {
   async prepare(world) {
     await requestElsewhere(
       world,
@@ -33,4 +33,4 @@ export const renewal = {
     if (arrived !== ids.join())
       oracle.fail("a resend sends the same again", `the renewal brought: ${arrived}`);
   },
-} satisfies Event;
+};

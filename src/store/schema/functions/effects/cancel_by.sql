@@ -11,6 +11,9 @@ declare
   new_id uuid;
 begin
   seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
+  if seen.standing in ('ended', 'unknown') and inbox.cancel_expired(queue_name, identity, who) then
+    seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
+  end if;
   effect := seen.effect;
   if effect.source = '(resend)' and not is_person then
     return 'already-sent';

@@ -19,6 +19,10 @@ declare
   expires timestamptz;
 begin
   seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
+  -- The caller is told that it will never be sent, and may request another in its place.
+  if seen.standing = 'ended' and not seen.unclear and inbox.cancel_expired(queue_name, identity, null) then
+    seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
+  end if;
   effect := seen.effect;
   if effect.source = '(resend)' then
     return 'already-sent';

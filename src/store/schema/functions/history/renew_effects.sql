@@ -51,6 +51,8 @@ begin
       f.position := inbox.position_in(inbox.new_positions(1), 1);
       insert into inbox.effect (digest, position, requested_at, fingerprint, is_declared) values (h.digest, f.position, now_at, h.fingerprint, true);
     end if;
+    -- A cancellation whose snapshot is older than this renewal fails on that row.
+    update inbox.inbox_history o set outcome = o.outcome where o.digest = h.digest;
     -- Every release takes an effect with such an attempt for ended.
     delete from inbox.attempt a where a.digest = h.digest and a.outcome = 'expired';
     last_outcome := case when h.may_have_arrived then 'ambiguous' else 'failed' end;
