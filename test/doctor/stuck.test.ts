@@ -161,7 +161,7 @@ test("an archive stops failing when it stores again, but a consumer with a worke
 });
 
 test("what an archive stores counts for its health, but not for that of a handler", async (t) => {
-  const { inbox } = await setUp(t);
+  const { inbox, admin } = await setUp(t);
   const broker = memoryBroker();
   await using archive = inbox.acceptFrom(broker.source);
   const statusAfter = async (...messages: Parameters<typeof broker.send>[0]): Promise<string> => {
@@ -178,6 +178,9 @@ test("what an archive stores counts for its health, but not for that of a handle
   await until(() => work.health().status === "failing");
   assert.equal(await statusAfter(message("5")), "ok");
   assert.equal(work.health().status, "failing");
+  // The fifth message opens the handler's breaker.
+  await until(async () => (await admin.listWaiting({ messageId: "5" }))[0]?.code !== undefined);
+  assert.equal((await archive.health()).status, "ok");
 });
 
 test("an archive is not stuck, but a consumer whose worker has gone is", async (t) => {

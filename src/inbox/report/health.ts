@@ -72,7 +72,8 @@ export function troubleIn(context: LaneContext, isStoreAway: boolean): Trouble {
   if (isStoreAway) return { status: "store-away" };
   const locked = context.upkeep.locked();
   if (locked !== undefined) return { status: "store-away", lastError: locked };
-  const error = context.recent.failing(context.breakers.isAnyOpen);
+  // The breakers are those of the handler.
+  const error = context.recent.failing(context.onlyStores !== true && context.breakers.isAnyOpen);
   const found = { stuck: context.upkeep.stuck.found, placement: context.upkeep.placement.problem };
   return error === undefined
     ? { status: "ok", ...found }
