@@ -113,16 +113,14 @@ async function timePage(url: string): Promise<number> {
   return performance.now() - began;
 }
 
-/** Resolves with the 99th percentile of the pages that are requested during the vendor's wait, in milliseconds. */
-async function playRound(site: Site, round: number, vendorMs: number): Promise<number> {
+/** The times of the pages that are requested until the last webhook is applied, in milliseconds. So each side's writes and new connections count. */
+async function playRound(site: Site, round: number): Promise<number[]> {
   const posted = Promise.all(Array.from({ length: webhooks }, (_, n) => post(site.url, n + 1)));
+  const applied = posted.then(() => site.untilApplied((round + 1) * webhooks)).then(() => true);
   const pages: Promise<number>[] = [];
-  for (const end = performance.now() + vendorMs; performance.now() < end; await sleep(pageEveryMs))
-    pages.push(timePage(site.url));
-  const slowest = quantile(await Promise.all(pages), 0.99);
-  await posted;
-  await site.untilApplied((round + 1) * webhooks);
-  return slowest;
+  do pages.push(timePage(site.url));
+  while (!(await Promise.race([applied, sleep(pageEveryMs, false)])));
+  return Promise.all(pages);
 }
 
 /** Exits with 3 if pages take more than twice as long with the inbox. */
@@ -131,20 +129,20 @@ export async function benchPages(plan: Plan): Promise<void> {
   for (const orm of ["Prisma", "Drizzle"]) {
     const plain = await openSite(server.url, orm, { ...plan, hasInbox: false });
     const withInbox = await openSite(server.url, orm, { ...plan, hasInbox: true });
-    const rounds: [number, number][] = [];
-    // The first round warms up.
+    const rounds: [number[], number[]][] = [];
     for (let round = 0; round <= plan.rounds; round++)
-      rounds.push([
-        await playRound(plain, round, plan.vendorMs),
-        await playRound(withInbox, round, plan.vendorMs),
-      ]);
+      rounds.push([await playRound(plain, round), await playRound(withInbox, round)]);
     await Promise.all([plain.close(), withInbox.close()]);
-    const middle = (of: (round: [number, number]) => number): number => median(rounds.slice(1).map(of));
-    const ratio = middle(([without, inbox]) => inbox / without);
-    const [without, inbox] = [middle(([ms]) => ms), middle(([, ms]) => ms)];
-    console.log(
-      `${orm}: ${inbox.toFixed(1)} ms with the inbox, ${without.toFixed(1)} ms without. Ratio ${ratio.toFixed(2)}.`,
-    );
+    // The first round warms up.
+    const middle = (of: (round: [number[], number[]]) => number): number => median(rounds.slice(1).map(of));
+    const both = (part: number): string => {
+      const [without, inbox] = ([0, 1] as const).map((side) =>
+        middle((round) => quantile(round[side], part)).toFixed(1),
+      );
+      return `${inbox} ms with the inbox, ${without} ms without`;
+    };
+    const ratio = middle(([without, inbox]) => quantile(inbox, 0.99) / quantile(without, 0.99));
+    console.log(`${orm}: 99th percentile ${both(0.99)}. Ratio ${ratio.toFixed(2)}. Slowest page ${both(1)}.`);
     if (ratio > 2) process.exitCode = 3;
   }
   await server.stop();
