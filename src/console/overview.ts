@@ -91,6 +91,6 @@ function notes(visit: Visit, findings: readonly Finding[], tenants: readonly str
   const others = findings.filter(({ code }) => !shownElsewhere.includes(code));
   if (others.length === 0) return false;
   const item = ({ code, problem, why, fix, commands }: Finding): Html =>
-    html`<li><details><summary>${problem}</summary><p>${why}</p><p>${fix}</p>${commands.length > 0 && html`<pre>${commands.join("\n")}</pre>`}</details>${code === "recipient-down" && tenants.length > 0 && html`<p class="row">Their pages: ${tenants.map((tenant) => tenantLink(visit, tenant))}</p>`}</li>`;
+    html`<li><details><summary>${problem}</summary><p>${why}</p><p>${fix}</p>${commands.length > 0 && html`<pre>${commands.join("\n")}</pre>`}</details>${code === "recipient-down" && tenants.length > 0 && html`<p class="row">Tenants whose effects fail: ${tenants.map((tenant) => tenantLink(visit, tenant))}</p>`}</li>`;
   return html`<section>${bar(`${counted(others.length, "thing")} to look at`, commandLine(visit, ["doctor"]))}<ul class="notes">${others.map(item)}</ul></section>`;
 }

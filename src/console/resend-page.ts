@@ -28,27 +28,27 @@ const labels = {
   renew: "New lifetime",
 };
 
-/** The filter in the address. It leaves out what was sent after the preview. */
-function filterIn({ query }: Visit, previewedAt: Date): ResendFilter {
+/** The filter in the address. */
+function filterIn({ query }: Visit): ResendFilter {
   const other = [...query.keys()].find((name) => !Object.hasOwn(labels, name));
   if (other !== undefined) throw invalidOption(`A resend cannot filter by ${showValue(other)}.`);
   const { destination = "", id, since, until, renew: _, ...rest }: Query = Object.fromEntries(query);
-  const end = timeOf(until) ?? previewedAt;
   return {
     ...rest,
     destination,
     messageId: id,
     since: timeOf(since),
-    until: end < previewedAt ? end : previewedAt,
+    until: timeOf(until),
   };
 }
 
+/** The plan leaves out what was sent after the preview. */
 function planIn(visit: Visit, previewedAt: Date): Promise<ResendPlan> {
   const renew = visit.query.get("renew");
   const renewForMs = renew === null ? undefined : parseDuration(renew);
   if (renew !== null && renewForMs === undefined)
     throw invalidOption(`${showValue(renew)} is not a duration. Give one such as 3d.`);
-  return planResend(visit.store, filterIn(visit, previewedAt), renewForMs);
+  return planResend(visit.store, filterIn(visit), { renewForMs, previewedAt });
 }
 
 /** Leads to the preview of a renewal with the same filter. */
@@ -64,14 +64,15 @@ export async function resendPage(
   if (me.may !== "decide")
     return { ...notice(403, "Resend", "You can read here, but not decide."), tab: "history" };
   const given: Query = Object.fromEntries(query);
-  const { filter, preview, renewForMs } = await planIn(visit, now);
+  const { filter, preview, renewForMs, hasOwnEnd } = await planIn(visit, now);
   const { matched } = preview;
   const [outcome, verb] =
     renewForMs === undefined ? (["sent", "Resend"] as const) : (["expired", "Send"] as const);
   const hasExpired = (preview.unsent?.expired ?? 0) > 0;
   const { rows } = await admin.listHistory({ ...filter, outcome, limit: 5, withinMs: 1_000 });
   const effects = counted(matched, outcome === "sent" ? "effect" : "expired effect");
-  const flags = { ...given, since: filter.since?.toISOString(), until: filter.until?.toISOString() };
+  const until = renewForMs === undefined || hasOwnEnd ? filter.until.toISOString() : undefined;
+  const flags = { ...given, since: filter.since?.toISOString(), until };
   const form = html`<form class="panel alone" method="post" action="${link(visit, "resend", given)}">
 ${hiddenFields({ matched: String(matched), at: now.toISOString() })}${facts(Object.entries(labels).map(([name, label]) => [label, given[name]] as const))}
 <label>Reason, recorded with your name (${me.name}) <input name="why" value="${exact(refused?.why ?? "")}" required maxlength="4096" autocomplete="off"></label>

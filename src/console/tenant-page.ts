@@ -1,4 +1,5 @@
 import { ifAllowed } from "../operate/show-history.ts";
+import { lastTried } from "../store/effects/effect-results.ts";
 import { destinationHistories } from "../store/history/destination-history.ts";
 import { listFailing } from "../store/stuck/failing.ts";
 import { commandLine } from "./command-line.ts";
@@ -79,11 +80,20 @@ async function destinationPart(
   );
   const oldest = await admin.listWaiting({ ...filter, limit: 1 });
   const entries = await admin.listQuarantine({ ...filter, limit: 1 });
-  const ended = hasHistory ? (await admin.listHistory({ ...filter, limit: 5, withinMs: 1_000 })).rows : [];
+  const ended = hasHistory ? (await admin.listHistory({ ...filter, limit: 500, withinMs: 1_000 })).rows : [];
+  const tried = await lastTried(
+    store,
+    ended.map(({ digest }) => digest),
+  );
   if (waiting + entries.length + ended.length === 0) return false;
   const newestFailing = failing.sort((a, b) => Number(b.lastFailedAt) - Number(a.lastFailedAt)).slice(0, 1);
   const attempts = [];
-  for (const { producer, messageId: id } of [...newestFailing, ...oldest, ...entries, ...ended])
+  for (const { producer, messageId: id } of [
+    ...newestFailing,
+    ...oldest,
+    ...entries,
+    ...ended.filter(({ digest }) => digest === tried),
+  ])
     if (id !== undefined)
       attempts.push(...((await admin.explain({ ...filter, producer, id }))[0]?.attempts ?? []));
   const last = attempts
@@ -103,5 +113,5 @@ ${facts([
 <p class="row actions">${mayDecide && hasHistory && button("Send what expired…", "resend", { renew: "3d" })}
 ${mayDecide && waiting > 0 && [button("Try now…", "try"), button("Cancel what waits…", "cancel-matching")]}
 ${hasHistory && [mayDecide && button("Resend…", "resend"), button("History", "history")]}</p></section>
-${historyTable(visit, bar(`The last effects to ${filter.destination} that have ended`), ended)}`;
+${historyTable(visit, bar(`The last effects to ${filter.destination} that have ended`), ended.slice(0, 5))}`;
 }

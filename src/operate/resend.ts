@@ -17,6 +17,7 @@ import {
   type ResendAnswer,
 } from "../store/history/resend-effects.ts";
 import { amendDecisionIn, insertDecision, type Decider } from "../store/quarantine/decision.ts";
+import { retryNow } from "../store/queue/list-waiting.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { databaseTime } from "../store/replay/find-records.ts";
 import { checkedDecider } from "./decider.ts";
@@ -86,6 +87,8 @@ export interface Resent extends ResendPreview {
 export interface ResendPlan {
   readonly filter: EndedFilter;
   readonly renewForMs: number | undefined;
+  /** Whether the user's own `until` has ended the filter. */
+  readonly hasOwnEnd: boolean;
   readonly preview: ResendPreview;
   /** When the count began, by the database's clock. */
   readonly countedAt: Date;
@@ -112,8 +115,10 @@ const risks = [
 const risksOfRenewal = [
   "These effects were not meant to be sent so late, and your program may have acted on their expiry.",
   "They go before the effects of their key that still wait, but after those that the receiver has got meanwhile.",
-  "Effects that match the filter and still wait get at least the same lifetime, so that none expires behind these.",
 ];
+
+const othersLiveOn =
+  "The matching effects that have not expired yet get at least the same lifetime, so that none expires behind these.";
 
 const partSize = 500;
 
@@ -170,7 +175,7 @@ async function countAnswers(
 export async function planResend(
   store: StoreCore,
   given: ResendFilter,
-  renewForMs?: number,
+  { renewForMs, previewedAt }: { readonly renewForMs?: number | undefined; readonly previewedAt?: Date } = {},
 ): Promise<ResendPlan> {
   checkFilter(given);
   wholeNumber("renewForMs", renewForMs, 1, 1, 3_650 * 86_400_000);
@@ -182,15 +187,17 @@ export async function planResend(
       `The destination ${showValue(destination)} has no history. It keeps its effects once you give it the option history, such as history: "30d".`,
     );
   const countedAt = await databaseTime(store);
-  const now = countedAt.getTime() + 1;
+  const now = Math.min(countedAt.getTime() + 1, previewedAt?.getTime() ?? Infinity);
+  const hasOwnEnd = given.until !== undefined && given.until.getTime() < now;
   const filter = { ...given, until: new Date(Math.min(now, given.until?.getTime() ?? now)) };
-  const plan = { filter, countedAt, renewForMs };
+  const plan = { filter, countedAt, renewForMs, hasOwnEnd };
   const { queued: matched, ...leftOut } = await countAnswers(store, plan);
   const isRenewal = renewForMs !== undefined;
   const { queued, erased } = isRenewal ? noAnswers() : await countAnswers(store, { ...plan, renewForMs: 1 });
   const unsent = { expired: queued + erased, ...(await countGivenUp(store, filter)) };
   const warnings = [
     ...(isRenewal ? risksOfRenewal : risks),
+    ...(isRenewal && !hasOwnEnd ? [othersLiveOn] : []),
     ...histories.flatMap((history) => gapsOf(history, filter)),
   ];
   for (const other of all.filter((one) => !histories.includes(one)))
@@ -243,8 +250,8 @@ export async function carryOutResend(
   plan: ResendPlan,
   { onProgress, ...decider }: Decider & Pick<ResendOptions, "onProgress">,
 ): Promise<Resent> {
-  const { filter, preview, renewForMs, countedAt } = plan;
-  const { destination } = filter;
+  const { filter, preview, renewForMs, hasOwnEnd } = plan;
+  const { destination, tenant } = filter;
   const { matched } = preview;
   if (matched === 0) return { ...preview, queued: 0, decision: undefined };
   const decided = {
@@ -253,11 +260,8 @@ export async function carryOutResend(
     subject: { ...filter, renewForMs, matched, queued: 0 },
   };
   const decision = await transaction(store, (tx) => insertDecision(tx, decider, decided));
-  if (renewForMs !== undefined) {
-    const from = new Date(countedAt.getTime() + 1);
-    const to = new Date(from.getTime() + renewForMs);
-    await extendLifetimes(store, await waitingFilterOf(store, filter), { from, to });
-  }
+  const keepsOthers = renewForMs !== undefined && !hasOwnEnd;
+  if (keepsOthers) await extendLifetimes(store, await waitingFilterOf(store, filter), renewForMs);
   const counts = noAnswers();
   for await (const part of partsOf(store, plan, false)) {
     const answers = await transaction(store, async (tx) => {
@@ -274,6 +278,15 @@ export async function carryOutResend(
     for (const answer of answers) counts[answer]++;
     onProgress?.(counts.queued, matched);
   }
+  if (keepsOthers) {
+    // These were alive at the count, and a relay has ended them since.
+    const meanwhile = { ...filter, since: filter.until, until: await databaseTime(store) };
+    for await (const part of partsOf(store, { ...plan, filter: meanwhile }, false))
+      await transaction(store, part);
+  }
+  // Otherwise new effects could expire in the tenant's backoff.
+  if (renewForMs !== undefined && tenant)
+    while ((await retryNow(store, { destination, tenant }, decider)) > 0);
   const { queued, ...leftOut } = counts;
   return { ...preview, leftOut, queued, decision };
 }
@@ -289,7 +302,7 @@ export async function resend(
   if (options.atMost === undefined && !options.dryRun)
     throw invalidOption("resend needs atMost: how many effects may be sent again. A dry run counts them.");
   const atMost = wholeNumber("atMost", options.atMost, 1e12, 0, 1e12);
-  const plan = await planResend(store, filter, options.renewForMs);
+  const plan = await planResend(store, filter, options);
   const { matched } = plan.preview;
   if (matched > atMost)
     throw new InboxError(

@@ -10,7 +10,10 @@ export async function retryMatching(
   search: WaitingSearch,
   decider: Decider,
 ): Promise<number> {
-  const { text, since, until, ...filter } = withKnownNames("filter.", search, searchFields);
+  const { text: typed, since: from, until: to, ...filter } = withKnownNames("filter.", search, searchFields);
+  const [text, since, until] = [typed || undefined, from ?? undefined, to ?? undefined];
+  // The text may be personal data.
+  const foundBy = { since, until, byText: text === undefined ? undefined : true };
   let total = 0;
   if ((text ?? since ?? until) === undefined) {
     for (let moved; (moved = await retryNow(reader.store, filter, decider)) > 0;) total += moved;
@@ -29,7 +32,7 @@ export async function retryMatching(
       limit: 1_000,
     });
     const among = page.rows.map(({ position }) => position);
-    if (among.length > 0) total += await retryNow(reader.store, { ...filter, among }, decider);
+    if (among.length > 0) total += await retryNow(reader.store, { ...filter, among, foundBy }, decider);
     after = page.next;
   } while (after !== undefined);
   return total;

@@ -346,14 +346,40 @@ test("what still waits does not expire behind the renewed effects, unless it is 
   await send("acme", "never-ends", { key: "plan" });
   await send("acme", "reminder", { lifetimeMs: 600_000, delayMs: 300_000 });
   await send("bolt", "theirs", soon);
-  await admin.resend({ ...webhooks, tenant: "acme" }, ann, { renewForMs: 7_200_000, atMost: 1 });
+  const acme = { ...webhooks, tenant: "acme" };
+  await admin.resend(acme, ann, { renewForMs: 7_200_000, atMost: 1 });
+  await send("acme", "older", { lifetimeMs: 0 }).then(() => untilState("acme", "older", "expired"));
+  const withEnd = { ...acme, until: await sleep(5).then(() => new Date()) };
+  await sleep(5);
+  assert.equal((await admin.resend(withEnd, ann, { renewForMs: 18_000_000, atMost: 1 })).queued, 1);
   const { rows } = await pool.query<{ hours: number | null }>(
     "select round(extract(epoch from expires_at - now()) / 3600)::int as hours from inbox.waiting order by message_id",
   );
   assert.deepEqual(
     rows.map(({ hours }) => hours),
-    [10, 2, 2, null, 0, 0],
+    [10, 2, 2, null, 5, 0, 0],
   );
+});
+
+test("a renewal in the console covers what expires after its preview, and ends the tenant's backoff", async (t) => {
+  let isDown = true;
+  const { send, untilState, accepted, got, get, post, pool, admin } = await service(t, (response) =>
+    response.writeHead(isDown ? 503 : 200, isDown ? { "retry-after": "3600" } : {}).end(),
+  );
+  await send("acme", "before", { lifetimeMs: 0 }).then(() => untilState("acme", "before", "expired"));
+  const at = await sleep(5).then(() => new Date().toISOString());
+  await sleep(5);
+  await send("acme", "ended", { lifetimeMs: 0 }).then(() => untilState("acme", "ended", "expired"));
+  await send("acme", "waits", { lifetimeMs: 600_000 });
+  await until(async () => (await admin.listWaiting({ state: "scheduled" })).length === 1 && got.length === 1);
+  await pool.query("update inbox.waiting set expires_at = now()");
+  isDown = false;
+  const form = { at, matched: "1", confirm: "1", why: "back" };
+  assert.match((await post("/resend?destination=webhooks&tenant=acme&renew=3d", form)).text, /Queued 1 of 1/);
+  await until(() => accepted("acme").sort().join() === "before,ended,waits");
+  for (const id of "abcdef")
+    await send("acme", id, { lifetimeMs: 0 }).then(() => untilState("acme", id, "expired"));
+  assert.match((await get("/tenant?tenant=acme")).text, /Last status<\/dt><dd>200/);
 });
 
 test("the console's lists link to a tenant's page, statuses are causes of their own, and a retry says that an effect has expired", async (t) => {

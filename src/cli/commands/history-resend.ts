@@ -97,7 +97,7 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
   const plans = new Map<Store, ResendPlan>();
   for (const store of await storesWithHistory(io, opened, filter)) {
     io.status(named(store, "Counting…"));
-    plans.set(store, await planResend(store, filter, options.renew));
+    plans.set(store, await planResend(store, filter, { renewForMs: options.renew }));
   }
   const previews = [...plans.values()].map(({ preview }) => preview);
   const said = new Set<string>();
@@ -115,6 +115,8 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
     for (const [store, { preview }] of plans) print(store, { ...preview, queued: 0 });
     io.say(`${fit}. Nothing was queued.`);
     if (count > 0) io.say(`To resend, leave out --dry-run, and give --at-most ${count} and --why.`);
+    if (count > 0 && options.renew !== undefined)
+      io.say("If more effects are about to expire, allow a higher number.");
     return;
   }
   const decider = await deciderOf(io, options);

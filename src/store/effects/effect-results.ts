@@ -81,3 +81,16 @@ export async function lastStatuses(
   ]);
   return new Map(rows.map(({ digest, status }) => [digest, status]));
 }
+
+/** By attempt_digest. */
+const lastTriedSql = `
+select d.digest
+  from unnest($1::text::text[]) as d (digest)
+ cross join lateral (select a.at from inbox.attempt a
+                      where a.digest = d.digest::uuid and a.outcome <> 'expired' and coalesce(a.code, '') not in ('renewed', 'cancelled')
+                      order by a.at desc limit 1) a
+ order by a.at desc limit 1`;
+
+/** The digest of the effect, among these, that a relay has last tried to send. */
+export const lastTried = async (store: StoreCore, digests: readonly string[]): Promise<string | undefined> =>
+  (await queryByIndex<{ digest: string }>(store, lastTriedSql, [textArray(digests)]))[0]?.digest;

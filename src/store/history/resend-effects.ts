@@ -2,6 +2,7 @@ import { hexArray, textArray } from "../array.ts";
 import { onlyValue, query, type Connection, type StoreCore } from "../connection.ts";
 import { keyDigestsOf } from "../effects/shared-ids.ts";
 import { filterValues, isDelayed, matchesFields, type WaitingFilter } from "../queue/list-waiting.ts";
+import { databaseTime } from "../replay/find-records.ts";
 import type { EffectHistoryOutcome } from "./destination-history.ts";
 import type { HistoryRow } from "./history-row.ts";
 
@@ -84,18 +85,19 @@ update inbox.waiting w set expires_at = $11::text::timestamptz
  where w.position = any (array(
                       select w.position from inbox.waiting w
                        where w.state in ('ready', 'scheduled', 'behind') and w.source = '' and ${matchesFields}
-                         and w.expires_at > $10::text::timestamptz and w.expires_at < $11::text::timestamptz
+                         and w.expires_at >= $10::text::timestamptz and w.expires_at < $11::text::timestamptz
                          and (w.due_at > statement_timestamp() and ${isDelayed}) is not true
                        limit 1000 for no key update skip locked))
 returning true as "isExtended"`;
 
-/** Lets the waiting effects that would expire between `from` and `to` live until `to`. Those that wait for their delay keep their lifetime. */
+/** Gives the waiting effects that were alive at `until` at least this lifetime from now. Those that wait for their delay keep theirs. */
 export async function extendLifetimes(
   store: StoreCore,
-  filter: WaitingFilter,
-  { from, to }: { readonly from: Date; readonly to: Date },
+  { until, ...filter }: WaitingFilter & { readonly until: Date },
+  lifetimeMs: number,
 ): Promise<void> {
-  const values = [...(await filterValues(store, filter)), from.toISOString(), to.toISOString()];
+  const to = new Date((await databaseTime(store)).getTime() + lifetimeMs);
+  const values = [...(await filterValues(store, filter)), until.toISOString(), to.toISOString()];
   while ((await query(store, extendSql, values)).length > 0);
 }
 

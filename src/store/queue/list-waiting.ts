@@ -232,6 +232,8 @@ export const countDelayed = async (store: StoreCore, filter: WaitingFilter): Pro
 interface RetryFilter extends WaitingFilter {
   /** Only at these positions. */
   readonly among?: readonly string[] | undefined;
+  /** How those positions were found, for the decision. */
+  readonly foundBy?: object | undefined;
 }
 
 /**
@@ -242,7 +244,7 @@ interface RetryFilter extends WaitingFilter {
  */
 export async function retryNow(
   store: StoreCore,
-  { among, ...filter }: RetryFilter,
+  { among, foundBy, ...filter }: RetryFilter,
   decider?: Decider,
 ): Promise<number> {
   const values = await filterValues(store, filter);
@@ -271,7 +273,7 @@ export async function retryNow(
     if (positions.length === 0 && !isLifted) return 0;
     if (positions.length > 0) await lookAgain(connection, positions);
     if (decider !== undefined) {
-      const subject = { ...filter, retriedNow: positions.length };
+      const subject = { ...filter, ...foundBy, retriedNow: positions.length };
       await insertDecision(connection, decider, { kind: "retry", queue: queueOf(filter), subject });
     }
     return positions.length;

@@ -1,5 +1,5 @@
 import { defineConsumer, refused, sent } from "../../../src/index.ts";
-import { lastStatuses } from "../../../src/store/effects/effect-results.ts";
+import { lastStatuses, lastTried } from "../../../src/store/effects/effect-results.ts";
 import { knownEffects } from "../../../src/store/effects/known-effects.ts";
 import { recallPutOff } from "../../../src/store/queue/list-waiting.ts";
 import { downRecipients } from "../../../src/store/stuck/down-recipients.ts";
@@ -63,7 +63,12 @@ export const resendOperations: Operations = {
     const { queued } = await admin.resend(acme, ann, { atMost: 3, renewForMs: 60_000 });
     await recallPutOff(store, "hooks", "acme");
     await admin.retryNow(acme, ann);
-    return [found, queued, [...(await lastStatuses(store, [String(digest)]))]];
+    return [
+      found,
+      queued,
+      [...(await lastStatuses(store, [String(digest)]))],
+      (await lastTried(store, [String(digest)])) ?? null,
+    ];
   },
   "keep effects, resend them, and erase them": async ({ store, schema, pool, admin, column }) => {
     const consumer = defineConsumer({
