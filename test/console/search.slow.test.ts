@@ -7,7 +7,7 @@ import { inTransaction } from "../outbox/support.ts";
 import { desk } from "./desk.ts";
 
 const tenantsOn = (page: string): string[] =>
-  [...page.matchAll(/data-label="Tenant">(.*?)</g)].map(([, tenant]) => tenant!).sort();
+  [...page.matchAll(/data-label="Tenant">(?:<a [^>]*>)?(.*?)</g)].map(([, tenant]) => tenant!).sort();
 
 test("a search lists each tenant that has the id, whether it waits, was applied or is in quarantine", async (t) => {
   const database = await testStore(t);
