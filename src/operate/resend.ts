@@ -10,13 +10,9 @@ import {
 } from "../store/history/destination-history.ts";
 import { scanHistory } from "../store/history/find-history.ts";
 import type { HistoryRow } from "../store/history/history-row.ts";
-import {
-  extendLifetimes,
-  renewEffects,
-  resendEffects,
-  type ResendAnswer,
-} from "../store/history/resend-effects.ts";
+import { renewEffects, resendEffects, type ResendAnswer } from "../store/history/resend-effects.ts";
 import { amendDecisionIn, insertDecision, type Decider } from "../store/quarantine/decision.ts";
+import { extendLifetimes } from "../store/queue/lifetimes.ts";
 import { retryNow } from "../store/queue/list-waiting.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { databaseTime } from "../store/replay/find-records.ts";

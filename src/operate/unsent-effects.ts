@@ -2,7 +2,7 @@
 import type { StoreCore } from "../store/connection.ts";
 import { destinationHistories, type EffectHistoryOutcome } from "../store/history/destination-history.ts";
 import { scanHistory } from "../store/history/find-history.ts";
-import { pastLifetime } from "../store/history/resend-effects.ts";
+import { pastLifetime } from "../store/queue/lifetimes.ts";
 import type { ResendFilter } from "./resend.ts";
 
 /** How many effects were never sent, by the reason. `expired` includes those that still wait past their lifetime. */

@@ -1,8 +1,6 @@
 import { hexArray, textArray } from "../array.ts";
-import { onlyValue, query, type Connection, type StoreCore } from "../connection.ts";
+import { onlyValue, type Connection } from "../connection.ts";
 import { keyDigestsOf } from "../effects/shared-ids.ts";
-import { filterValues, isDelayed, matchesFields, type WaitingFilter } from "../queue/list-waiting.ts";
-import { databaseTime } from "../replay/find-records.ts";
 import type { EffectHistoryOutcome } from "./destination-history.ts";
 import type { HistoryRow } from "./history-row.ts";
 
@@ -59,46 +57,6 @@ export async function renewEffects(
   const values = [hexArray(digests), until.toISOString(), lifetimeMs?.toString()];
   const answers = JSON.parse(await onlyValue(tx.rows(renewSql, values))) as (ResendAnswer | "later")[];
   return answers.filter((answer) => answer !== "later");
-}
-
-/** A scan of what waits. */
-const pastLifetimeSql = `
-select replace(w.digest::text, '-', '') as digest from inbox.waiting w
- where w.state in ('ready', 'scheduled', 'behind') and w.source = '' and ${matchesFields}
-   and w.expires_at >= coalesce($10::text::timestamptz, '-infinity') and w.expires_at < $11::text::timestamptz
- order by w.position`;
-
-/** The digests of the effects that still wait although their lifetime has ended in this time. */
-export async function pastLifetime(
-  store: StoreCore,
-  { since, until, ...filter }: WaitingFilter & { readonly since?: Date | undefined; readonly until: Date },
-): Promise<readonly string[]> {
-  const values = [...(await filterValues(store, filter)), since?.toISOString(), until.toISOString()];
-  return (await query<{ readonly digest: string }>(store, pastLifetimeSql, values)).map(
-    ({ digest }) => digest,
-  );
-}
-
-/** A scan of what waits. A row that a relay has locked is left out, not waited for. */
-const extendSql = `
-update inbox.waiting w set expires_at = $11::text::timestamptz
- where w.position = any (array(
-                      select w.position from inbox.waiting w
-                       where w.state in ('ready', 'scheduled', 'behind') and w.source = '' and ${matchesFields}
-                         and w.expires_at >= $10::text::timestamptz and w.expires_at < $11::text::timestamptz
-                         and (w.due_at > statement_timestamp() and ${isDelayed}) is not true
-                       limit 1000 for no key update skip locked))
-returning true as "isExtended"`;
-
-/** Gives the waiting effects that were alive at `until` at least this lifetime from now. Those that wait for their delay keep theirs. */
-export async function extendLifetimes(
-  store: StoreCore,
-  { until, ...filter }: WaitingFilter & { readonly until: Date },
-  lifetimeMs: number,
-): Promise<void> {
-  const to = new Date((await databaseTime(store)).getTime() + lifetimeMs);
-  const values = [...(await filterValues(store, filter)), until.toISOString(), to.toISOString()];
-  while ((await query(store, extendSql, values)).length > 0);
 }
 
 /** By primary keys. */

@@ -47,7 +47,7 @@ returning 1`;
 
 /** The same for one tenant. Several may be asked for between two reports. */
 const tryTenantSql = `
-update inbox.worker set report = report || jsonb_build_object('tryTenants', coalesce(report -> 'tryTenants', '{}') || $2::text::jsonb)
+update inbox.worker set report = jsonb_set(report, '{tryTenants}', coalesce(report -> 'tryTenants', '{}') || $2::text::jsonb)
  where queue = $1::text and closed_at is null and lease_until > statement_timestamp()`;
 
 /** What a relay learns about a destination when it reports. */

@@ -203,7 +203,7 @@ test("the recipe of docs/advanced/destinations.md turns off an endpoint that is 
       await tx.query("begin");
       await shop.outbox.send(tx, { destination: "webhooks", tenant: "acme", id, json: {} });
       await tx.query("commit");
-      const ended = "select from endpoint, inbox.inbox_history where not is_on and message_id = $1";
+      const ended = "select from endpoint, ${database.schema}.inbox_history where not is_on and message_id = $1";
       while ((await tx.query(ended, [id])).rowCount === 0) await new Promise((resolve) => setTimeout(resolve, 20));
     }
     await Promise.all([tx.end(), shop.close()]);`;

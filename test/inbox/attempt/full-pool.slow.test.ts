@@ -45,6 +45,9 @@ for (const [name, open] of [
     const { url, schema, pool: observer } = await inboxDatabase(t);
     const pool = open(url);
     const { logger, logged } = keepLog();
+    // On a busy machine, a new connection can take longer than the timeout below.
+    const warmUp = (text: string) => ("unsafe" in pool ? pool.unsafe(text) : pool.query(text));
+    await Promise.all([warmUp("select pg_sleep(0.2)"), warmUp("select pg_sleep(0.2)")]);
     const store = postgres(pool, { schema, connectTimeoutMs: 300 });
     const inbox = createInbox({ consumer: "accounting", store, logger });
     const worker = inbox.work(() => undefined, { workerLeaseMs: 3_000 });

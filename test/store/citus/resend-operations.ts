@@ -4,6 +4,7 @@ import { knownEffects } from "../../../src/store/effects/known-effects.ts";
 import { recallPutOff } from "../../../src/store/queue/list-waiting.ts";
 import { downRecipients } from "../../../src/store/stuck/down-recipients.ts";
 import { keepLog } from "../../support/log.ts";
+import { until } from "../../support/wait.ts";
 import type { Operations } from "./message-operations.ts";
 
 const ann = { by: "ann", why: "lost" };
@@ -44,7 +45,9 @@ export const resendOperations: Operations = {
     });
     const acme = { destination: "hooks", tenant: "acme" };
     await consumer.route("orders").process({ producer: "web", id: "order", json: {} });
-    await consumer.runDue({ timeLimitMs: 120_000 });
+    // Not runDue, which would also wait for the cleanup of large tables.
+    await consumer.start({ port: false, signals: false });
+    await until(async () => (await admin.listHistory(acme)).rows.length === 3);
     await consumer.close();
     const [digest] = await column(
       "select replace(digest_of('>hooks', 'acme', 'renewer', 'forgotten')::text, '-', '')",
