@@ -72,6 +72,8 @@ class SilenceWatch {
       (await this.#driver.connect(timeoutMs)).discard();
     }
     const askedAt = performance.now();
+    // Our handlers may end just as the wait runs out.
+    const wasFilledByUs = this.#isFilledByUs;
     try {
       const connection = await this.#driver.connect(timeoutMs);
       this.#connectedAt = performance.now();
@@ -80,17 +82,16 @@ class SilenceWatch {
     } catch (error) {
       // Connections that were still changing hands in the second half of the wait are not silent.
       const isMoving = this.#connectedAt > (askedAt + performance.now()) / 2;
-      throw (isMoving || this.#isFilledByUs) && hasWaitedInVain(error) ? new PoolBusy(error as Error) : error;
+      const isBusy = isMoving || wasFilledByUs || this.#isFilledByUs;
+      throw isBusy && hasWaitedInVain(error) ? new PoolBusy(error as Error) : error;
     }
   }
 
   /** For a driver that cannot ask the server beside its pool: we hold all connections, and one of them awaits no answer. */
   get #isFilledByUs(): boolean {
     const { beside, maxConnections = Infinity } = this.#driver;
-    const held = [...this.#held];
-    return (
-      beside === undefined && held.length >= maxConnections && held.some(({ wait }) => wait === undefined)
-    );
+    if (beside !== undefined || this.#held.size < maxConnections) return false;
+    return [...this.#held].some(({ wait }) => wait === undefined);
   }
 
   /** See `Driver.endStalled`. */

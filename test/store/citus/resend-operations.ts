@@ -2,6 +2,7 @@ import { defineConsumer, refused, sent } from "../../../src/index.ts";
 import { lastStatuses, lastTried } from "../../../src/store/effects/effect-results.ts";
 import { knownEffects } from "../../../src/store/effects/known-effects.ts";
 import { recallPutOff } from "../../../src/store/queue/list-waiting.ts";
+import { sinceFirstTimeout } from "../../../src/store/queue/lone-timeouts.ts";
 import { downRecipients } from "../../../src/store/stuck/down-recipients.ts";
 import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
@@ -13,6 +14,8 @@ const partner = { destination: "partner" };
 export const resendOperations: Operations = {
   "find effects that were requested before": ({ pool, schema }) =>
     knownEffects(pool, schema, [{ digest: "0".repeat(32) }]),
+  "note a first timeout": ({ store }) =>
+    sinceFirstTimeout(store, "slow", { digest: "1".repeat(32), producer: "shop" }).then((ms) => ms >= 0),
   "find recipients that are down": async ({ store, pool }) => {
     await pool.query(
       "insert into breaker (queue, name, version, saved_at, state) values ('>customers', 'acme', 1, now(), $1)",
