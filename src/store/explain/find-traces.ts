@@ -218,9 +218,9 @@ select ${waitingColumns}, w.slot, s.worker_id::text as "workerId", s.leased_unti
                       where e.queue = w.queue and e.message_key = w.message_key and e.tenant = w.tenant and e.holds_key
                         and e.position < w.position
                       order by e.position limit 1) h on true
- where w.position in (select m.position from inbox.message m where m.digest = $1::text::uuid
-                      union all
-                      select f.position from inbox.effect f where f.digest = $1::text::uuid)
+ where w.position = any (array(select m.position from inbox.message m where m.digest = $1::text::uuid
+                               union all
+                               select f.position from inbox.effect f where f.digest = $1::text::uuid))
    and w.state in ('ready', 'scheduled', 'behind')`;
 
 /** A scan: there is a row for each process. */
