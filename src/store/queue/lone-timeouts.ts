@@ -1,5 +1,5 @@
 import { siblingDigest } from "../../message/identity.ts";
-import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
+import { query, transaction, type StoreCore } from "../connection.ts";
 import type { Claim } from "../ledger/claim.ts";
 
 /** By `attempt_digest`. */
@@ -38,23 +38,23 @@ export function recordLoneTimeout(
 
 /** By the indexes on digests. A decision about a quarantined message begins a new time. */
 const firstTimeoutSql = `
-with first as (
-  select min(a.at) as at from inbox.attempt a
-   where a.digest = $1::text::uuid
-     and a.at > coalesce((select max(q.decided_at) from inbox.quarantine q
-                           where (q.digest = $4::text::uuid and q.status || '' = 'retried') or q.repaired_digest = $4::text::uuid), '-infinity')
-), noted as (
-  insert into inbox.attempt (digest, queue, outcome, producer, code)
-  select $1::text::uuid, $2::text, 'failed', $3::text, 'first-timeout' from first where at is null
-)
-select coalesce(extract(epoch from statement_timestamp() - at) * 1000, 0)::float8 as ms from first`;
+select (extract(epoch from statement_timestamp() - min(a.at)) * 1000)::float8 as ms from inbox.attempt a
+ where a.digest = $1::text::uuid
+   and a.at > coalesce((select max(q.decided_at) from inbox.quarantine q
+                         where (q.digest = $2::text::uuid and q.status || '' = 'retried') or q.repaired_digest = $2::text::uuid), '-infinity')`;
+
+const noteTimeoutSql = `
+insert into inbox.attempt (digest, queue, outcome, producer, code) values ($1::text::uuid, $2::text, 'failed', $3::text, 'first-timeout')`;
 
 /** Resolves with the milliseconds since a message first timed out. If this is its first timeout, it records that and resolves with 0. */
-export const sinceFirstTimeout = (
+export async function sinceFirstTimeout(
   store: StoreCore,
   consumer: string,
   { digest, producer }: Pick<Claim, "digest" | "producer">,
-): Promise<number> =>
-  onlyValue(
-    query(store, firstTimeoutSql, [siblingDigest(digest, "first timeout"), consumer, producer, digest]),
-  );
+): Promise<number> {
+  const sibling = siblingDigest(digest, "first timeout");
+  const [first] = await query<{ readonly ms: number | undefined }>(store, firstTimeoutSql, [sibling, digest]);
+  if (typeof first?.ms === "number") return first.ms;
+  await query(store, noteTimeoutSql, [sibling, consumer, producer]);
+  return 0;
+}
