@@ -1,7 +1,7 @@
 import { invalidOption } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
 import { checkedDecider } from "../operate/decider.ts";
-import { leftOutLines } from "../operate/resend-lines.ts";
+import { extendedLines, leftOutLines } from "../operate/resend-lines.ts";
 import { carryOutResend, planResend, type ResendFilter, type ResendPlan } from "../operate/resend.ts";
 import { parseDuration } from "../util/duration.ts";
 import { commandLine, longCommand } from "./command-line.ts";
@@ -128,7 +128,7 @@ export async function decideResend(visit: Visit, form: URLSearchParams): Promise
   return {
     title,
     tab: "history",
-    body: html`<div class="title"><h1>${title}</h1><p>A relay sends them to ${destination}. Its rate limit and pauses apply.</p>${gapNotes(leftOutLines(result))}
+    body: html`<div class="title"><h1>${title}</h1><p>A relay sends them to ${destination}. Its rate limit and pauses apply.</p>${gapNotes([...extendedLines(result), ...leftOutLines(result)])}
 <p>${tenant && html`${tenantLink(visit, tenant)} · `}<a href="${link(visit, "waiting", { destination, tenant })}">What still waits</a> · <a href="${link(visit, "decisions")}">Decisions</a></p></div>`,
   };
 }

@@ -1,3 +1,4 @@
+import type { Explanation } from "../operate/explain.ts";
 import { ifAllowed } from "../operate/show-history.ts";
 import { lastTried } from "../store/effects/effect-results.ts";
 import { destinationHistories } from "../store/history/destination-history.ts";
@@ -13,6 +14,11 @@ import { table } from "./table.ts";
 import { link, placeName, type Visit } from "./visit.ts";
 
 const limit = 10;
+
+interface Recipient {
+  readonly tenant: string;
+  readonly destination: string;
+}
 
 /** What waits for one tenant, what needs a decision, and how each of its destinations has last answered. */
 export async function tenantPage(visit: Visit): Promise<Page> {
@@ -67,39 +73,42 @@ ${table({
   };
 }
 
+/** The newest attempt of the effects that wait and of these others. No index has attempts by tenant, and `explain` applies `redact`. */
+async function lastAttempt(
+  { admin, store }: Visit,
+  filter: Recipient,
+  others: readonly { readonly producer: string | undefined; readonly messageId: string | undefined }[],
+): Promise<Explanation["attempts"][number] | undefined> {
+  const lastFailed = (await listFailing(store, { destination: filter.destination }))
+    .filter(({ tenant }) => tenant === filter.tenant)
+    .sort((a, b) => Number(b.lastFailedAt) - Number(a.lastFailedAt))
+    .slice(0, 1);
+  const oldest = await admin.listWaiting({ ...filter, limit: 1 });
+  const attempts = [];
+  for (const { producer, messageId: id } of [...lastFailed, ...oldest, ...others])
+    if (id !== undefined)
+      attempts.push(...((await admin.explain({ ...filter, producer, id }))[0]?.attempts ?? []));
+  return attempts
+    .filter(({ outcome, code }) => outcome !== "expired" && code !== "renewed" && code !== "cancelled")
+    .sort((a, b) => Number(a.at) - Number(b.at))
+    .at(-1);
+}
+
 /** A tenant's state at one destination, with its actions and its last effects. Nothing if it has no effects there. */
-async function destinationPart(
-  visit: Visit,
-  filter: { readonly tenant: string; readonly destination: string },
-  hasHistory: boolean,
-): Promise<Html | false> {
+async function destinationPart(visit: Visit, filter: Recipient, hasHistory: boolean): Promise<Html | false> {
   const { admin, store, me, now } = visit;
   const waiting = await admin.countWaiting(filter);
-  const failing = (await listFailing(store, { destination: filter.destination })).filter(
-    ({ tenant }) => tenant === filter.tenant,
-  );
-  const oldest = await admin.listWaiting({ ...filter, limit: 1 });
   const entries = await admin.listQuarantine({ ...filter, limit: 1 });
   const ended = hasHistory ? (await admin.listHistory({ ...filter, limit: 500, withinMs: 1_000 })).rows : [];
+  if (waiting + entries.length + ended.length === 0) return false;
   const tried = await lastTried(
     store,
     ended.map(({ digest }) => digest),
   );
-  if (waiting + entries.length + ended.length === 0) return false;
-  const newestFailing = failing.sort((a, b) => Number(b.lastFailedAt) - Number(a.lastFailedAt)).slice(0, 1);
-  const attempts = [];
-  for (const { producer, messageId: id } of [
-    ...newestFailing,
-    ...oldest,
+  const last = await lastAttempt(visit, filter, [
     ...entries,
     ...ended.filter(({ digest }) => digest === tried),
-  ])
-    if (id !== undefined)
-      attempts.push(...((await admin.explain({ ...filter, producer, id }))[0]?.attempts ?? []));
-  const last = attempts
-    .filter(({ outcome, code }) => outcome !== "expired" && code !== "renewed" && code !== "cancelled")
-    .sort((a, b) => Number(a.at) - Number(b.at))
-    .at(-1);
+  ]);
   const button = (text: string, path: string, more = {}): Html =>
     html`<a class="button" href="${link(visit, path, { ...filter, ...more })}">${text}</a>`;
   const mayDecide = me.may === "decide";

@@ -1,4 +1,4 @@
-import type { ResendPreview } from "./resend.ts";
+import type { ResendPreview, Resent } from "./resend.ts";
 import type { Unsent } from "./unsent-effects.ts";
 
 const reasons = {
@@ -24,3 +24,7 @@ export const leftOutLines = ({ leftOut, unsent }: ResendPreview): readonly strin
   ...linesOf(reasons, leftOut),
   ...linesOf(unsentReasons, unsent),
 ];
+
+/** Says what a renewal has done beyond its count. */
+export const extendedLines = ({ extended }: Resent): readonly string[] =>
+  extended ? [`Later effects that have also got the new lifetime: ${extended.toLocaleString("en-US")}.`] : [];

@@ -13,10 +13,10 @@ import type { HistoryRow } from "../store/history/history-row.ts";
 import { renewEffects, resendEffects, type ResendAnswer } from "../store/history/resend-effects.ts";
 import { amendDecisionIn, insertDecision, type Decider } from "../store/quarantine/decision.ts";
 import { extendLifetimes } from "../store/queue/lifetimes.ts";
-import { retryNow } from "../store/queue/list-waiting.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { databaseTime } from "../store/replay/find-records.ts";
 import { checkedDecider } from "./decider.ts";
+import { retryAll } from "./retry-matching.ts";
 import {
   countGivenUp,
   expiredEffects,
@@ -75,6 +75,8 @@ export interface ResendPreview {
 export interface Resent extends ResendPreview {
   /** How many effects wait for a relay now. 0 in a dry run. */
   readonly queued: number;
+  /** Only of a renewal without `until`: how many more effects have got the new lifetime. They had not expired at the count. */
+  readonly extended?: number | undefined;
   /** The number of the decision, if one was recorded. */
   readonly decision: string | undefined;
 }
@@ -125,6 +127,9 @@ const noAnswers = (): Record<ResendAnswer, number> => ({
   expired: 0,
   reused: 0,
 });
+
+const countQueued = (answers: readonly ResendAnswer[]): number =>
+  answers.filter((answer) => answer === "queued").length;
 
 /** Yields the sent effects in parts, oldest first. A relay sends the effects of a key one after another, so that is each key's order. */
 async function* sentEffects(
@@ -240,7 +245,58 @@ function gapsOf(
   return gaps;
 }
 
+interface Run extends Pick<ResendOptions, "onProgress"> {
+  readonly decision: string;
+}
+
+type Done = Pick<Resent, "queued" | "leftOut" | "extended">;
+
 /** Queues at most as many effects as the plan has counted. Each part commits together with the decision's count. */
+async function queueCounted(
+  store: StoreCore,
+  plan: ResendPlan,
+  { decision, onProgress }: Run,
+): Promise<Done> {
+  const { matched } = plan.preview;
+  const counts = noAnswers();
+  for await (const part of partsOf(store, plan, false)) {
+    const answers = await transaction(store, async (tx) => {
+      const all = await part(tx);
+      const queued = counts.queued + countQueued(all);
+      if (queued > matched)
+        throw new InboxError(
+          "count-changed",
+          `More than the ${matched} counted effects can be sent again by now, so the resend has stopped after ${counts.queued}.`,
+        );
+      await amendDecisionIn(tx, decision, { queued });
+      return all;
+    });
+    for (const answer of answers) counts[answer]++;
+    onProgress?.(counts.queued, matched);
+  }
+  const { queued, ...leftOut } = counts;
+  return { queued, leftOut };
+}
+
+/** Renews the counted effects, and also the matching ones that were alive at the count, so that none expires behind them. */
+async function renewWithOthers(
+  store: StoreCore,
+  plan: ResendPlan,
+  { lifetimeMs, ...run }: Run & { readonly lifetimeMs: number },
+): Promise<Done> {
+  const { filter } = plan;
+  // This comes first, so that a relay does not end them meanwhile.
+  let extended = await extendLifetimes(store, await waitingFilterOf(store, filter), lifetimeMs);
+  const done = await queueCounted(store, plan, run);
+  // A relay has ended these since the count. They come last, because they are later in their keys.
+  const meanwhile = { ...filter, since: filter.until, until: await databaseTime(store) };
+  for await (const part of partsOf(store, { ...plan, filter: meanwhile }, false))
+    extended += countQueued(await transaction(store, part));
+  await transaction(store, (tx) => amendDecisionIn(tx, run.decision, { extended }));
+  return { ...done, extended };
+}
+
+/** Records the decision, and carries out the plan. */
 export async function carryOutResend(
   store: StoreCore,
   plan: ResendPlan,
@@ -256,35 +312,13 @@ export async function carryOutResend(
     subject: { ...filter, renewForMs, matched, queued: 0 },
   };
   const decision = await transaction(store, (tx) => insertDecision(tx, decider, decided));
-  const keepsOthers = renewForMs !== undefined && !hasOwnEnd;
-  if (keepsOthers) await extendLifetimes(store, await waitingFilterOf(store, filter), renewForMs);
-  const counts = noAnswers();
-  for await (const part of partsOf(store, plan, false)) {
-    const answers = await transaction(store, async (tx) => {
-      const all = await part(tx);
-      const queued = counts.queued + all.filter((answer) => answer === "queued").length;
-      if (queued > matched)
-        throw new InboxError(
-          "count-changed",
-          `More than the ${matched} counted effects can be sent again by now, so the resend has stopped after ${counts.queued}.`,
-        );
-      await amendDecisionIn(tx, decision, { queued });
-      return all;
-    });
-    for (const answer of answers) counts[answer]++;
-    onProgress?.(counts.queued, matched);
-  }
-  if (keepsOthers) {
-    // These were alive at the count, and a relay has ended them since.
-    const meanwhile = { ...filter, since: filter.until, until: await databaseTime(store) };
-    for await (const part of partsOf(store, { ...plan, filter: meanwhile }, false))
-      await transaction(store, part);
-  }
+  const done =
+    renewForMs === undefined || hasOwnEnd
+      ? await queueCounted(store, plan, { decision, onProgress })
+      : await renewWithOthers(store, plan, { decision, onProgress, lifetimeMs: renewForMs });
   // Otherwise new effects could expire in the tenant's backoff.
-  if (renewForMs !== undefined && tenant)
-    while ((await retryNow(store, { destination, tenant }, decider)) > 0);
-  const { queued, ...leftOut } = counts;
-  return { ...preview, leftOut, queued, decision };
+  if (renewForMs !== undefined && tenant) await retryAll(store, { destination, tenant }, decider);
+  return { ...preview, ...done, decision };
 }
 
 /** `Admin.resend`. */

@@ -1,8 +1,16 @@
 import { withKnownNames } from "../options/known-options.ts";
+import type { StoreCore } from "../store/connection.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
-import { retryNow } from "../store/queue/list-waiting.ts";
+import { retryNow, type WaitingFilter } from "../store/queue/list-waiting.ts";
 import { waitingFields } from "./admin-fields.ts";
 import { searchFields, searchWaiting, type Reader, type WaitingSearch } from "./search-waiting.ts";
+
+/** Lets all scheduled messages and effects that match run now, and resolves with how many. */
+export async function retryAll(store: StoreCore, filter: WaitingFilter, decider: Decider): Promise<number> {
+  let total = 0;
+  for (let moved; (moved = await retryNow(store, filter, decider)) > 0;) total += moved;
+  return total;
+}
 
 /** `Admin.retryNow`. */
 export async function retryMatching(
@@ -14,12 +22,9 @@ export async function retryMatching(
   const [text, since, until] = [typed || undefined, from ?? undefined, to ?? undefined];
   // The text may be personal data.
   const foundBy = { since, until, byText: text === undefined ? undefined : true };
-  let total = 0;
-  if ((text ?? since ?? until) === undefined) {
-    for (let moved; (moved = await retryNow(reader.store, filter, decider)) > 0;) total += moved;
-    return total;
-  }
+  if ((text ?? since ?? until) === undefined) return retryAll(reader.store, filter, decider);
   const known = Object.fromEntries(Object.entries(filter).filter(([name]) => name in waitingFields));
+  let total = 0;
   let after: string | undefined;
   do {
     const page = await searchWaiting(reader, {

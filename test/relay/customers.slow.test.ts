@@ -347,7 +347,8 @@ test("what still waits does not expire behind the renewed effects, unless it is 
   await send("acme", "reminder", { lifetimeMs: 600_000, delayMs: 300_000 });
   await send("bolt", "theirs", soon);
   const acme = { ...webhooks, tenant: "acme" };
-  await admin.resend(acme, ann, { renewForMs: 7_200_000, atMost: 1 });
+  const { queued, extended } = await admin.resend(acme, ann, { renewForMs: 7_200_000, atMost: 1 });
+  assert.deepEqual({ queued, extended }, { queued: 1, extended: 1 });
   await send("acme", "older", { lifetimeMs: 0 }).then(() => untilState("acme", "older", "expired"));
   const withEnd = { ...acme, until: await sleep(5).then(() => new Date()) };
   await sleep(5);
@@ -375,7 +376,10 @@ test("a renewal in the console covers what expires after its preview, and ends t
   await pool.query("update inbox.waiting set expires_at = now()");
   isDown = false;
   const form = { at, matched: "1", confirm: "1", why: "back" };
-  assert.match((await post("/resend?destination=webhooks&tenant=acme&renew=3d", form)).text, /Queued 1 of 1/);
+  const { text } = await post("/resend?destination=webhooks&tenant=acme&renew=3d", form);
+  assert.match(text, /Queued 1 of 1[^]*also got the new lifetime: 2\./);
+  const { subject } = (await admin.decisions()).find(({ kind }) => kind === "resend")!;
+  assert.deepEqual([subject["queued"], subject["extended"]], [1, 2]);
   await until(() => accepted("acme").sort().join() === "before,ended,waits");
   for (const id of "abcdef")
     await send("acme", id, { lifetimeMs: 0 }).then(() => untilState("acme", id, "expired"));

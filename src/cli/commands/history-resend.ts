@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { leftOutLines } from "../../operate/resend-lines.ts";
+import { extendedLines, leftOutLines } from "../../operate/resend-lines.ts";
 import { carryOutResend, planResend, type ResendFilter, type ResendPlan } from "../../operate/resend.ts";
 import { destinationHistories } from "../../store/history/destination-history.ts";
 import { postgres } from "../../store/postgres.ts";
@@ -135,5 +135,6 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
           `Queued ${counted(result.queued, "effect", "effects")} for the relay, as decision ${result.decision}.`,
         ),
       );
+    for (const line of extendedLines(result)) io.say(named(store, line));
   }
 }

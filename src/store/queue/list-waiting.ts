@@ -110,7 +110,7 @@ export const matchesFields = `
    and ($8::text is null or w.last_code = $8::text)
    and ${hasRoute("$9")}`;
 
-const matchesFilter = `w.state in ('ready', 'scheduled', 'behind') and ${matchesFields}`;
+export const matchesFilter = `w.state in ('ready', 'scheduled', 'behind') and ${matchesFields}`;
 
 /** The queues that have bundles. */
 export const bundledSql =
