@@ -67,6 +67,11 @@ export function sent(result?: unknown, status?: number): Sent {
   return checkNumbers({ [mark]: "sent", result, status });
 }
 
+const blamesEffect = Symbol.for("transactional-inbox.stated-fault");
+
+/** Whether the answer says itself that the effect is at fault, which is also the default. */
+export const statesOwnFault = (answer: Again): boolean => blamesEffect in answer;
+
 /** Send the effect again later. By default the effect is at fault, and certainly did not arrive. */
 export const again = (error: unknown, how: Partial<Omit<Again, typeof mark | "error">> = {}): Again =>
   checkNumbers({
@@ -74,6 +79,7 @@ export const again = (error: unknown, how: Partial<Omit<Again, typeof mark | "er
     error,
     ambiguous: false,
     fault: "effect",
+    ...(how?.fault === "effect" && { [blamesEffect]: true }),
     ...withKnownNames("again: ", how, {
       ambiguous: true,
       fault: true,

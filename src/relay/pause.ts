@@ -5,7 +5,7 @@ import { isRateLimited } from "../queue/rate-limited.ts";
 import { RecentTimeouts, type TimeoutTimes } from "../queue/recent-timeouts.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { delayAfter, type Delays } from "../util/back-off.ts";
-import type { Again } from "./answer.ts";
+import { statesOwnFault, type Again } from "./answer.ts";
 import { isTimeout } from "./failure.ts";
 
 export const firstPauseMs = 1_000;
@@ -146,8 +146,9 @@ export class Pause implements Learner {
   }
 
   /** Notes a failure, and returns whether it is an outage even if other effects are accepted: 429, a refused connection, or several timeouts. */
-  isOutage({ digest }: Tried, { error, status, fault }: Again, now: number): boolean {
-    if (status === 429 || isRateLimited(error)) return true;
+  isOutage({ digest }: Tried, answer: Again, now: number): boolean {
+    const { error, status, fault } = answer;
+    if (status === 429 || isRateLimited(error)) return !statesOwnFault(answer);
     if (status !== undefined || fault === "effect") return false;
     if ([...causes(error)].some((link) => hasCode(link, "ECONNREFUSED"))) return true;
     if (!isTimeout(error)) return false;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { Again } from "../../src/relay/answer.ts";
+import { again, type Again } from "../../src/relay/answer.ts";
 import { answerOfError } from "../../src/relay/failure.ts";
 import { Pause } from "../../src/relay/pause.ts";
 
@@ -39,4 +39,9 @@ test("a refused connection and the timeouts of two effects are an outage, and a 
       [false, false],
     ],
   );
+});
+
+test("429 is no outage if the program says that the effect is at fault", () => {
+  const isOutage = (how: object) => new Pause(5, 60_000).isOutage(effectOf("", 1), again("429", how), 0);
+  assert.deepEqual([isOutage({ status: 429 }), isOutage({ status: 429, fault: "effect" })], [true, false]);
 });

@@ -27,21 +27,15 @@ export async function judgeTimeout(context: LaneContext, item: Item, failure: Fa
   return timeouts > freeTimeouts ? { ...failure, counts: true, isProvenOwn: true } : failure;
 }
 
-/** A stated `maxElapsedMs` limits 429 as it limits any error, and so not while nearly every message fails. Rejects if the store does. */
-export async function judgeRateLimit(context: LaneContext, item: Item, failure: Failure): Promise<Failure> {
-  if (context.settings.retry.counted.maxElapsedMs === Infinity) return failure;
-  const { counts } = await spareIfAllFailAnywhere(context, item, { ...failure, counts: true });
-  return counts ? judgeElapsed(context, item, failure) : failure;
-}
-
-/** Ends the retries at a stated `maxElapsedMs`, although they use no attempts. */
-async function judgeElapsed(
-  { store, name, settings }: LaneContext,
-  item: Item,
-  failure: Failure,
-): Promise<Failure> {
+/**
+ * Ends the retries of a timeout or of 429 at a stated `maxElapsedMs`, although they use no attempts. As with any error, that does not
+ * apply while nearly every message fails. Rejects if the store does.
+ */
+export async function judgeElapsed(context: LaneContext, item: Item, failure: Failure): Promise<Failure> {
+  const { store, name, settings } = context;
   const { maxElapsedMs } = settings.retry.counted;
-  const isOver =
-    maxElapsedMs < Infinity && (await sinceFirstTimeout(store, name.consumer, item)) >= maxElapsedMs;
+  if (maxElapsedMs === Infinity) return failure;
+  const { counts } = await spareIfAllFailAnywhere(context, item, { ...failure, counts: true });
+  const isOver = counts && (await sinceFirstTimeout(store, name.consumer, item)) >= maxElapsedMs;
   return isOver ? { ...failure, counts: true, isProvenOwn: true, isOutOfTime: true } : failure;
 }

@@ -75,7 +75,7 @@ export function roomOf(
 /**
  * Hands out the connections of one pool to the transactions of all its consumers. A stall cannot be seen before it has taken its
  * connections, so some always stay free:
- * - a quarter of the pool for the application, from the routes that are its guests. Their first transactions leave it at least one;
+ * - a quarter of the pool for the application, from the routes that are its guests. Their first transactions leave it one, unless the pool is tiny;
  * - one for each route of the same consumer that has none now, up to a quarter of the pool;
  * - the last one, while a handler asks for a second connection. After a deadlock, it stays free for good.
  */
@@ -136,7 +136,8 @@ export class PoolRoom {
     const { uses, forStoring, count } = use.neighbours;
     const size = this.#size - (this.#hasStalled ? 1 : 0);
     // A route's first transaction may go beyond the guests' part, so that a slow route stops no other.
-    const ofGuests = use.count === 0 ? size - 1 : Math.floor((3 * size) / 4);
+    const forPages = this.#size > tinyPool ? 1 : 0;
+    const ofGuests = use.count === 0 ? size - forPages : Math.floor((3 * size) / 4);
     if (use.isGuest && this.#ofGuests >= Math.max(1, ofGuests)) return false;
     const free = size - Math.max(forStoring, use.isGuest ? 1 : 0) - count;
     if (use.count < use.lanes || size <= tinyPool) return free > 0 || forStoring === 0;

@@ -16,8 +16,8 @@ export interface Lanes {
   again(key: string, take: () => readonly Item[]): void;
   /** Takes out all messages that no lane has begun, in order. */
   takeUnstarted(): Item[];
-  /** For how many milliseconds no batch has begun or ended. */
-  stillMs(): number;
+  /** When a batch has last begun or ended, by `performance.now()`. `undefined` if no lane is busy. */
+  stillSince(): number | undefined;
   /** Resolves when nothing is queued and nothing is being worked on. */
   idle(): Promise<void>;
 }
@@ -210,7 +210,7 @@ export function createLanes(
       startSoon();
       return lines.clear();
     },
-    stillMs: () => performance.now() - movedAt,
+    stillSince: () => (busy > 0 ? movedAt : undefined),
     idle: () => (lines.size === 0 ? Promise.resolve() : new Promise((resolve) => void waiting.push(resolve))),
   };
 }

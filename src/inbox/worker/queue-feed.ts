@@ -86,8 +86,8 @@ export class QueueFeed {
   #stopped = false;
   /** Whether the last take found nothing. A message that ends then changes nothing, unless it frees its slot. */
   #foundNothing = false;
-  /** Whether it has given back what waited for a lane, and no lane has moved since. */
-  #isStalled = false;
+  /** The lanes' last move before it gave back what waited for them. It takes nothing until their next move. */
+  #stalledSince: number | undefined;
 
   constructor(parts: QueueFeedParts) {
     const { context, workerId, leaseMs } = parts;
@@ -166,8 +166,9 @@ export class QueueFeed {
     const { context, lanes, isScheduled } = this.#parts;
     if (this.#staysStalled()) return;
     if (isScheduled || this.#stopped || this.#inHand.size === 0) return;
-    if (lanes.stillMs() < Math.max(stallMs, 3 * context.pace.messageMs)) return;
-    this.#isStalled = true;
+    const since = lanes.stillSince() ?? Infinity;
+    if (performance.now() - since < Math.max(stallMs, 3 * context.pace.messageMs)) return;
+    this.#stalledSince = since;
     for (const item of lanes.takeUnstarted()) {
       if (item.pending === undefined) lanes.submit(item);
       else {
@@ -236,7 +237,7 @@ export class QueueFeed {
   }
 
   #staysStalled(): boolean {
-    return (this.#isStalled &&= this.#parts.lanes.stillMs() >= stallMs);
+    return this.#stalledSince !== undefined && this.#stalledSince === this.#parts.lanes.stillSince();
   }
 
   #plan(): TakePlan | undefined {

@@ -185,12 +185,15 @@ test("a dry run says whether a timeout would use an attempt", async (t) => {
   assert.deepEqual(classes, ["environment", "failure"]);
 });
 
-test("while every message gets 429, maxElapsedMs sends none to quarantine", async (t) => {
-  const { inbox, quarantined } = await testInbox(t, { retry: { maxElapsedMs: 2_000 } });
-  const limited = () => Promise.reject(Object.assign(new Error("Too many requests"), { status: 429 }));
-  for (const waitMs of [2_100, 0]) {
-    for (let n = 0; n < 12; n++) await inbox.process(message(`m${n}`), limited);
-    await sleep(waitMs);
-  }
-  assert.deepEqual(await quarantined(), []);
-});
+for (const [what, fail] of [
+  ["gets 429", () => Promise.reject(withStatus({ status: 429 }))],
+  ["times out", timeOut],
+] as const)
+  test(`while every message ${what}, maxElapsedMs sends none to quarantine`, async (t) => {
+    const { inbox, quarantined } = await testInbox(t, { retry: { maxElapsedMs: 2_000 } });
+    for (const waitMs of [2_100, 0]) {
+      for (let n = 0; n < 12; n++) await inbox.process(message(`m${n}`), fail);
+      await sleep(waitMs);
+    }
+    assert.deepEqual(await quarantined(), []);
+  });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { gate, until } from "../../support/wait.ts";
 import { message, testInbox } from "../support.ts";
@@ -37,4 +38,23 @@ test("a replica whose handlers hang gives back what it has not begun, and each k
       own.toSorted((a, b) => a - b),
     );
   }
+});
+
+test("a worker that has given back its messages goes on, even if it cannot look for a long time after its lanes have moved", async (t) => {
+  const { inbox, pool } = await testInbox(t, { lanes: 2, handlerTimeoutMs: 600_000 });
+  await inbox.accept(Array.from({ length: 40 }, (_, n) => message(`${n}`, { key: `key ${n}` })));
+  const hang = gate();
+  let applied = 0;
+  const worker = inbox.work(async (_, { afterCommit }) => {
+    await hang.opened;
+    afterCommit(() => applied++);
+  });
+  onTestEnd(t, async () => (hang.open(), void (await worker.stop())));
+  await sleep(6_000);
+  // The application's pages take every connection, before and after the lanes end.
+  const pages = Array.from({ length: 30 }, () => pool.query("select pg_sleep(7)"));
+  await sleep(1_500);
+  hang.open();
+  await Promise.all(pages);
+  await until(() => applied === 40);
 });

@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { drizzle } from "drizzle-orm/node-postgres";
+import pg from "pg";
 import {
   createAdmin,
   defineConsumer,
@@ -13,6 +15,7 @@ import { joined } from "../../../src/joined.ts";
 import { github } from "../../../src/senders.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
+import { inboxDatabase } from "../../support/postgres.ts";
 import { gate, until } from "../../support/wait.ts";
 import { clients, poolSize } from "./clients.ts";
 import { messageOf, openScene, type Scene } from "./scene.ts";
@@ -105,3 +108,20 @@ for (const name of ["Drizzle on pg", "Prisma 7"])
     await until(() => waiting.includes("other")).finally(() => scene.has("none").finally(vendor.open));
     await Promise.all(responses);
   });
+
+test("with a pool of two, a route whose vendor is slow stops no other route", async (t) => {
+  const { url, schema } = await inboxDatabase(t);
+  const pool = new pg.Pool({ connectionString: url, max: 2 });
+  onTestEnd(t, () => pool.end());
+  const vendor = gate();
+  let begun = 0;
+  const route = { webhook: github({ verify: false }), handler: () => (begun++, vendor.opened) };
+  const scene = { pool, schema, orm: joined(drizzle(pool)) } as unknown as Scene;
+  const consumer = consumerIn(t, scene, { routes: { slow: route, other: route } });
+  const responses = ["slow", "other"].map((name) => consumer.route(name).fetch(webhookOf(name)));
+  await until(() => begun === 2).finally(vendor.open);
+  assert.deepEqual(
+    (await Promise.all(responses)).map(({ status }) => status),
+    [204, 204],
+  );
+});
