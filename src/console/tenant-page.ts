@@ -114,7 +114,7 @@ async function destinationPart(visit: Visit, filter: Recipient, hasHistory: bool
   const mayDecide = me.may === "decide";
   return html`<section>${bar(`Effects to ${filter.destination}`)}
 ${facts([
-  ["Waiting", html`<a href="${link(visit, "waiting", filter)}">${count(waiting)}</a>`],
+  ["Waiting", html`<a href="${link(visit, "waiting", { ...filter })}">${count(waiting)}</a>`],
   ["Last attempt", last && time(last.at, now, true)],
   ["Last status", last?.status?.toString()],
   ["Last error", last?.error && short(last.error, 500)],

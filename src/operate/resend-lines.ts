@@ -9,8 +9,9 @@ const reasons = {
 } satisfies Record<keyof ResendPreview["leftOut"], string>;
 
 const unsentReasons = {
-  expired: "They expired, and were never sent. To send them with a new lifetime, use --renew.",
-  discarded: "They were discarded, and never sent.",
+  expired:
+    "They expired before the destination confirmed them. To send them with a new lifetime, use --renew.",
+  discarded: "They were discarded.",
   cancelled: "They were cancelled.",
 } satisfies Record<keyof Unsent, string>;
 

@@ -17,13 +17,7 @@ import { destinationQueue } from "../store/queue/queue-name.ts";
 import { databaseTime } from "../store/replay/find-records.ts";
 import { checkedDecider } from "./decider.ts";
 import { retryAll } from "./retry-matching.ts";
-import {
-  countGivenUp,
-  expiredEffects,
-  waitingFilterOf,
-  type EndedFilter,
-  type Unsent,
-} from "./unsent-effects.ts";
+import { countGivenUp, expiredEffects, type EndedFilter, type Unsent } from "./unsent-effects.ts";
 
 /** Which sent effects of a destination's history to send again. Everything that is given must match. */
 export interface ResendFilter {
@@ -65,7 +59,7 @@ export interface ResendPreview {
   readonly matched: number;
   /** How many more are left out. `waiting`: an earlier resend has queued them. `reused`: a later effect has their id. */
   readonly leftOut: Readonly<Record<Exclude<ResendAnswer, "queued">, number>>;
-  /** How many more are left out because they were never sent. `expired` includes those that still wait past their lifetime. See `renewForMs`. */
+  /** How many more are left out because the destination never confirmed them. `expired` includes those that still wait past their lifetime. See `renewForMs`. */
   readonly unsent?: Readonly<Unsent> | undefined;
   /** What to know before you confirm, in sentences. */
   readonly warnings: readonly string[];
@@ -112,6 +106,7 @@ const risks = [
 
 const risksOfRenewal = [
   "These effects were not meant to be sent so late, and your program may have acted on their expiry.",
+  "One that has timed out may have arrived. It keeps its idempotency key, but a provider that has forgotten the key will act again.",
   "They go before the effects of their key that still wait, but after those that the receiver has got meanwhile.",
 ];
 
@@ -158,8 +153,9 @@ async function* partsOf(
     for await (const rows of sentEffects(store, filter))
       yield (tx) => resendEffects(tx, rows, { destination, countedAt, isDryRun });
   else
-    for await (const digests of expiredEffects(store, filter))
-      yield (tx) => renewEffects(tx, digests, { until, lifetimeMs: isDryRun ? undefined : renewForMs });
+    for await (const effects of expiredEffects(store, filter))
+      yield (tx) =>
+        renewEffects(tx, effects, { destination, until, lifetimeMs: isDryRun ? undefined : renewForMs });
 }
 
 async function countAnswers(
@@ -286,7 +282,7 @@ async function renewWithOthers(
 ): Promise<Done> {
   const { filter } = plan;
   // This comes first, so that a relay does not end them meanwhile.
-  let extended = await extendLifetimes(store, await waitingFilterOf(store, filter), lifetimeMs);
+  let extended = await extendLifetimes(store, filter, lifetimeMs);
   const done = await queueCounted(store, plan, run);
   // A relay has ended these since the count. They come last, because they are later in their keys.
   const meanwhile = { ...filter, since: filter.until, until: await databaseTime(store) };

@@ -1,11 +1,12 @@
-// The effects that a resend's filter matches, and that were never sent.
+// The effects that a resend's filter matches, and that the destination never confirmed.
 import type { StoreCore } from "../store/connection.ts";
-import { destinationHistories, type EffectHistoryOutcome } from "../store/history/destination-history.ts";
+import type { EffectHistoryOutcome } from "../store/history/destination-history.ts";
 import { scanHistory } from "../store/history/find-history.ts";
+import type { NamedEffect } from "../store/history/resend-effects.ts";
 import { pastLifetime } from "../store/queue/lifetimes.ts";
 import type { ResendFilter } from "./resend.ts";
 
-/** How many effects were never sent, by the reason. `expired` includes those that still wait past their lifetime. */
+/** How many effects were never confirmed, by the reason. `expired` includes those that still wait past their lifetime. */
 export type Unsent = Record<Exclude<EffectHistoryOutcome, "sent">, number>;
 
 /** A filter with an end. */
@@ -13,30 +14,19 @@ export type EndedFilter = ResendFilter & { readonly until: Date };
 
 const partSize = 500;
 
-/** What waits belongs to no history yet. If consumers share the destination, its producer tells whose it is. */
-export async function waitingFilterOf(
-  store: StoreCore,
-  { consumer, ...filter }: EndedFilter,
-): Promise<Omit<EndedFilter, "consumer">> {
-  const histories = (await destinationHistories(store)).filter(
-    (one) => one.destination === filter.destination,
-  );
-  return { ...filter, producer: filter.producer ?? (histories.length > 1 ? consumer : undefined) };
-}
-
-/** Yields the digests of the effects whose lifetime has ended unsent in the filter's time, in parts, the oldest first. */
+/** Yields the effects whose lifetime has ended unsent in the filter's time, in parts, the oldest first. */
 export async function* expiredEffects(
   store: StoreCore,
   filter: EndedFilter,
-): AsyncGenerator<readonly string[]> {
+): AsyncGenerator<readonly NamedEffect[]> {
   // These are read first and yielded last. A relay may move any of them to the history meanwhile.
-  const waiting = await pastLifetime(store, await waitingFilterOf(store, filter));
-  const isWaiting = new Set(waiting);
+  const waiting = await pastLifetime(store, filter);
+  const isWaiting = new Set(waiting.map(({ digest }) => digest));
   // A relay notices the end of a lifetime only later.
   const ended = { ...filter, until: undefined, outcome: "expired" } as const;
   const scan = { order: "oldest-first", erased: true, mostRows: partSize } as const;
   for await (const { entries } of scanHistory<EffectHistoryOutcome>(store, ended, scan)) {
-    const part = entries.map(({ row }) => row.digest).filter((digest) => !isWaiting.has(digest));
+    const part = entries.map(({ row }) => row).filter(({ digest }) => !isWaiting.has(digest));
     if (part.length > 0) yield part;
   }
   for (let at = 0; at < waiting.length; at += partSize) yield waiting.slice(at, at + partSize);

@@ -6,12 +6,14 @@ import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import test, { type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import type pg from "pg";
 import { readStatus } from "../../src/brokers/http/read-status.ts";
-import { createAdmin, defineConsumer, subscribe, type EffectInput } from "../../src/index.ts";
+import { createAdmin, defineConsumer, sent, subscribe, type EffectInput } from "../../src/index.ts";
 import {
   httpDestination,
   webhookDestination,
   type Again,
+  type Effect,
   type WebhookDestinationOptions,
 } from "../../src/relay.ts";
 import { effectOf } from "../../src/relay/effect.ts";
@@ -21,11 +23,12 @@ import { shop } from "../consumer/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { testRandom } from "../support/seed.ts";
+import { gate } from "../support/wait.ts";
 import { taken, until } from "./support.ts";
 
 const secret = `whsec_${Buffer.alloc(24, 1).toString("base64")}`;
 const ann = { by: "ann", why: "the customer is back" };
-const webhooks = { destination: "webhooks" };
+const webhooks = { destination: "webhooks" } as const;
 
 type Respond = (response: ServerResponse, tenant: string) => unknown;
 
@@ -384,6 +387,129 @@ test("a renewal in the console covers what expires after its preview, and ends t
   for (const id of "abcdef")
     await send("acme", id, { lifetimeMs: 0 }).then(() => untilState("acme", id, "expired"));
   assert.match((await get("/tenant?tenant=acme")).text, /Last status<\/dt><dd>200/);
+});
+
+/** A destination without a relay, unless the test starts one. Each call waits for `mayAnswer`. */
+async function sharedDestination(t: TestContext) {
+  const place = await shop(t);
+  const calls: Effect[] = [];
+  const mayAnswer = gate();
+  const deliver = async (effect: Effect) => (calls.push(effect), await mayAnswer.opened, sent());
+  async function declare(name: string, more: { history?: string; producer?: string }) {
+    const { history, producer } = more;
+    const consumer = place.closing(
+      defineConsumer({
+        ...place.options,
+        name,
+        logger: keepLog().logger,
+        ...(producer && { outbox: { producer } }),
+        destinations: { webhooks: { deliver, ...(history && { history }) } },
+      }),
+    );
+    const inTransaction = async <T>(work: (client: pg.PoolClient) => Promise<T>): Promise<T> => {
+      const client = await place.pool.connect();
+      await client.query("begin");
+      const result = await work(client);
+      await client.query("commit").finally(() => client.release());
+      return result;
+    };
+    return {
+      admin: createAdmin({ store: await consumer.store() }),
+      start: () => consumer.start({ port: false, signals: false }),
+      send: (id: string, lifetimeMs: number, rest = {}) =>
+        inTransaction((tx) => consumer.outbox.send(tx, { ...webhooks, id, json: {}, lifetimeMs, ...rest })),
+      cancel: (id: string) => inTransaction((tx) => consumer.outbox.cancel(tx, { ...webhooks, id })),
+    };
+  }
+  return { declare, calls, mayAnswer, pool: place.pool };
+}
+
+const forAnHour = { renewForMs: 3_600_000, atMost: 10 };
+
+test("an effect that a relay holds when its lifetime is extended is sent", async (t) => {
+  const { declare, calls, mayAnswer } = await sharedDestination(t);
+  const { send, start, admin } = await declare("shop", { history: "1d" });
+  await send("missed", 0);
+  for (const id of ["slow", "held"]) await send(id, 3_000, { key: "plan" });
+  await start();
+  await until(() => calls.length === 1);
+  assert.equal((await admin.resend(webhooks, ann, forAnHour)).extended, 2);
+  await sleep(3_000);
+  mayAnswer.open();
+  await until(async () => (await admin.countWaiting({})) === 0);
+  assert.deepEqual(calls.map(({ id }) => id).sort(), ["held", "missed", "slow"]);
+});
+
+test("an effect that is cancelled in a relay's hand, and expires there, is not renewed", async (t) => {
+  const { declare, calls, mayAnswer } = await sharedDestination(t);
+  const { send, cancel, start, admin } = await declare("shop", { history: "1d" });
+  for (const id of ["slow", "held"]) await send(id, 3_000, { key: "plan" });
+  await start();
+  await until(() => calls.length === 1);
+  assert.equal(await cancel("held"), "may-have-been-sent");
+  await sleep(3_000);
+  mayAnswer.open();
+  await until(async () => (await admin.countWaiting({})) === 0);
+  assert.equal((await admin.resend(webhooks, ann, forAnHour)).matched, 0);
+});
+
+test("of what still waits, a renewal takes only the effects that would enter its histories", async (t) => {
+  const { declare, mayAnswer, pool } = await sharedDestination(t);
+  mayAnswer.open();
+  /** A consumer's choice is known once its relay has sent an effect. */
+  async function afterFirstEffect(name: string, options: Parameters<typeof declare>[1]) {
+    const { send, start, admin } = await declare(name, options);
+    await send("first", 60_000);
+    const running = await start();
+    await until(async () => (await admin.countWaiting({})) === 0);
+    await running.stop();
+    return declare(name, options);
+  }
+  const all = {
+    shop: await afterFirstEffect("shop", { history: "1d", producer: "store" }),
+    login: await afterFirstEffect("login", {}),
+    billing: await afterFirstEffect("billing", { history: "1d" }),
+  };
+  for (const [name, { send }] of Object.entries(all)) {
+    await send(`${name} expired`, 0);
+    await send(`${name} alive`, 60_000);
+  }
+  const renewed = async (filter: object) => {
+    await all.shop.admin.resend({ ...webhooks, ...filter }, ann, forAnHour);
+    const { rows } = await pool.query<{ id: string }>(
+      "select message_id as id from inbox.waiting where expires_at > now() + interval '30 minutes' order by 1",
+    );
+    return rows.map(({ id }) => id);
+  };
+  assert.deepEqual(await renewed({ consumer: "shop" }), ["shop alive", "shop expired"]);
+  assert.deepEqual(await renewed({}), ["billing alive", "billing expired", "shop alive", "shop expired"]);
+});
+
+test("the id that a customer quotes renews an effect that still waits", async (t) => {
+  const { declare, pool } = await sharedDestination(t);
+  const { send, admin } = await declare("shop", { history: "1d" });
+  for (const id of ["quoted", "other"]) await send(id, 0, { tenant: "acme" });
+  const { rows } = await pool.query<{ id: string }>(
+    "select 'sha256-' || replace(digest::text, '-', '') as id from inbox.waiting where message_id = 'quoted'",
+  );
+  const { queued, warnings } = await admin.resend({ ...webhooks, messageId: rows[0]!.id }, ann, forAnHour);
+  assert.equal(queued, 1);
+  assert.match(warnings.join(), /may have arrived/);
+});
+
+test("a renewed effect keeps its idempotency key after the cleanup has deleted its id", async (t) => {
+  const { declare, calls, mayAnswer, pool } = await sharedDestination(t);
+  const { send, start, admin } = await declare("shop", { history: "1d" });
+  await send("17", 0);
+  await start();
+  await until(async () => (await admin.listHistory(webhooks)).rows.length === 1);
+  await pool.query(`update inbox.inbox_history set shares_id = true;
+    delete from inbox.effect; delete from inbox.attempt; delete from inbox.effect_key`);
+  await admin.resend(webhooks, ann, forAnHour);
+  mayAnswer.open();
+  const { rows } = await pool.query("select shares_id from inbox.effect_key");
+  assert.deepEqual(rows, [{ shares_id: true }]);
+  await until(() => calls.length === 1);
 });
 
 test("the console's lists link to a tenant's page, statuses are causes of their own, and a retry says that an effect has expired", async (t) => {

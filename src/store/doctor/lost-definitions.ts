@@ -17,10 +17,10 @@ export const functionNames = (): readonly string[] =>
    lock_unsent look look_again look_for marks_can_move meet_copy new_positions not_new
    old_history park_keys position_in publish_horizon quarantine_conflicts quarantine_effects raise_mark raise_sequence
    raise_sequences rate_room ration refuse_moved renew_effects replace_effect report_progress report_use
-   resend_effects reserve rotate send send_bundle send_one settle slot_of
-   stamp store_behind store_behind_from take take_effects take_effects_spread take_from take_spread
-   unbundle unpack use_rate wait_for_key waiting_sources webhook_lines webhook_state webhooks_ahead
-   webhooks_in_detour with_work withdraw withdraw_by`.split(/\s+/);
+   resend_effects reserve restore_key rotate send send_bundle send_one settle
+   slot_of stamp store_behind store_behind_from take take_effects take_effects_spread take_from
+   take_spread unbundle unpack use_rate wait_for_key waiting_sources webhook_lines webhook_state
+   webhooks_ahead webhooks_in_detour with_work withdraw withdraw_by`.split(/\s+/);
 
 /** Reads the catalog only. */
 const lostSql = `

@@ -10,6 +10,15 @@ export const resendSource = "(resend)";
 /** Whether an effect of the history is sent again, or why not. `reused`: the cleanup has deleted its id, and a later request has that now. */
 export type ResendAnswer = "queued" | "waiting" | "erased" | "expired" | "reused";
 
+/** What names an effect of a destination. */
+export type NamedEffect = Pick<HistoryRow, "digest" | "tenant" | "producer" | "messageId">;
+
+const keyArraysOf = (destination: string, effects: readonly NamedEffect[]): readonly string[] =>
+  keyDigestsOf(
+    destination,
+    effects.map(({ digest, tenant, producer, messageId }) => ({ digest, tenant, producer, id: messageId })),
+  );
+
 /** The function finds its rows by primary keys. */
 const resendSql = `
 select to_json(inbox.resend_effects($1::text::uuid[], $2::text::text[], $3::text::text[], $4::text::uuid[], $5::text::uuid[], $6::text::timestamptz,
@@ -28,10 +37,7 @@ export async function resendEffects(
   rows: readonly HistoryRow<EffectHistoryOutcome>[],
   { destination, countedAt, isDryRun }: Resending,
 ): Promise<readonly ResendAnswer[]> {
-  const named = isDryRun
-    ? []
-    : rows.map(({ digest, tenant, producer, messageId }) => ({ digest, tenant, producer, id: messageId }));
-  const [, families, reserved] = keyDigestsOf(destination, named);
+  const [, families, reserved] = keyArraysOf(destination, isDryRun ? [] : rows);
   const values = [
     hexArray(rows.map(({ digest }) => digest)),
     textArray(rows.map(({ source }) => source)),
@@ -46,15 +52,22 @@ export async function resendEffects(
 
 /** The function finds its rows by primary keys and attempt_digest. */
 const renewSql =
-  "select to_json(inbox.renew_effects($1::text::uuid[], $2::text::timestamptz, $3::text::bigint))::text";
+  "select to_json(inbox.renew_effects($1::text::uuid[], $2::text::uuid[], $3::text::uuid[], $4::text::timestamptz, $5::text::bigint))::text";
 
-/** Gives effects that had expired unsent by `until` a new lifetime, and resolves with their answers. Without a lifetime, it only answers. */
+interface Renewing {
+  readonly destination: string;
+  readonly until: Date;
+  /** Without it, the call only answers. */
+  readonly lifetimeMs: number | undefined;
+}
+
+/** Gives effects that had expired unsent by `until` a new lifetime, and resolves with their answers. */
 export async function renewEffects(
   tx: Connection,
-  digests: readonly string[],
-  { until, lifetimeMs }: { readonly until: Date; readonly lifetimeMs: number | undefined },
+  effects: readonly NamedEffect[],
+  { destination, until, lifetimeMs }: Renewing,
 ): Promise<readonly ResendAnswer[]> {
-  const values = [hexArray(digests), until.toISOString(), lifetimeMs?.toString()];
+  const values = [...keyArraysOf(destination, effects), until.toISOString(), lifetimeMs?.toString()];
   const answers = JSON.parse(await onlyValue(tx.rows(renewSql, values))) as (ResendAnswer | "later")[];
   return answers.filter((answer) => answer !== "later");
 }

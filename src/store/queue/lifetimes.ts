@@ -1,30 +1,54 @@
 // The lifetimes of waiting effects, for a resend. No index has them, because only a person's command asks.
 import { query, type StoreCore } from "../connection.ts";
+import { findByWireId } from "../explain/by-wire-id.ts";
+import type { NamedEffect } from "../history/resend-effects.ts";
 import { databaseTime } from "../replay/find-records.ts";
 import { filterValues, isDelayed, matchesFilter, type WaitingFilter } from "./list-waiting.ts";
 
-/** Whether `w` matches, is no resend, and has a lifetime that ends between $10 and $11. */
-const endsBetween = `${matchesFilter} and w.source = ''
-   and w.expires_at >= coalesce($10::text::timestamptz, '-infinity') and w.expires_at < $11::text::timestamptz`;
+/** Effects of a destination that would enter a history, or that of `consumer`. `messageId` may be the id that a receiver quotes. */
+interface Filter extends WaitingFilter {
+  readonly since?: Date | undefined;
+  readonly until: Date;
+}
+
+/** Whether `w` would enter a history, and that of $10 unless that is null. The rule is that of the function keep_effects. */
+const isKept = `(select d.keeps_effects and d.source = coalesce($10::text, d.source) from inbox.declared_route d
+                  where d.consumer = w.queue
+                    and (d.producer in (w.producer, split_part(w.producer, '#', 1))
+                         or d.keeps_effects and not exists (select from inbox.retention r where r.consumer = w.producer))
+                  order by d.producer in (w.producer, split_part(w.producer, '#', 1)) desc, d.keeps_effects desc, d.history_ms desc limit 1)`;
+
+/** Whether `w` matches, is no resend, and has a lifetime that ends between $11 and $12. */
+const endsBetween = `${matchesFilter} and w.source = '' and ${isKept}
+   and w.expires_at >= coalesce($11::text::timestamptz, '-infinity') and w.expires_at < $12::text::timestamptz`;
+
+/** The parameters of `endsBetween`. */
+async function valuesOf(
+  store: StoreCore,
+  { consumer, since, until, ...filter }: Filter,
+): Promise<readonly unknown[]> {
+  const quoted = await findByWireId(store, { ...filter, id: filter.messageId }, "traces");
+  const named = quoted && { tenant: quoted.tenant, producer: quoted.producer, messageId: quoted.id };
+  return [
+    ...(await filterValues(store, { ...filter, ...named })),
+    consumer,
+    since?.toISOString(),
+    until.toISOString(),
+  ];
+}
 
 /** A scan of what waits. */
 const pastLifetimeSql = `
-select replace(w.digest::text, '-', '') as digest from inbox.waiting w where ${endsBetween} order by w.position`;
+select replace(w.digest::text, '-', '') as digest, w.tenant, w.producer, w.message_id as "messageId"
+  from inbox.waiting w where ${endsBetween} order by w.position`;
 
-/** The digests of the effects that still wait although their lifetime has ended in this time. */
-export async function pastLifetime(
-  store: StoreCore,
-  { since, until, ...filter }: WaitingFilter & { readonly since?: Date | undefined; readonly until: Date },
-): Promise<readonly string[]> {
-  const values = [...(await filterValues(store, filter)), since?.toISOString(), until.toISOString()];
-  return (await query<{ readonly digest: string }>(store, pastLifetimeSql, values)).map(
-    ({ digest }) => digest,
-  );
-}
+/** The effects that still wait although their lifetime has ended in this time. */
+export const pastLifetime = async (store: StoreCore, filter: Filter): Promise<readonly NamedEffect[]> =>
+  query<NamedEffect>(store, pastLifetimeSql, await valuesOf(store, filter));
 
 /** A scan of what waits. A row that a relay has locked is left out, not waited for. */
 const extendSql = `
-update inbox.waiting w set expires_at = $11::text::timestamptz
+update inbox.waiting w set expires_at = $12::text::timestamptz
  where w.position = any (array(
                       select w.position from inbox.waiting w
                        where ${endsBetween}
@@ -33,13 +57,9 @@ update inbox.waiting w set expires_at = $11::text::timestamptz
 returning true as "isExtended"`;
 
 /** Gives the waiting effects that were alive at `until` at least this lifetime from now, and counts them. Delayed effects keep theirs. */
-export async function extendLifetimes(
-  store: StoreCore,
-  { until, ...filter }: WaitingFilter & { readonly until: Date },
-  lifetimeMs: number,
-): Promise<number> {
-  const to = new Date((await databaseTime(store)).getTime() + lifetimeMs);
-  const values = [...(await filterValues(store, filter)), until.toISOString(), to.toISOString()];
+export async function extendLifetimes(store: StoreCore, filter: Filter, lifetimeMs: number): Promise<number> {
+  const until = new Date((await databaseTime(store)).getTime() + lifetimeMs);
+  const values = await valuesOf(store, { ...filter, since: filter.until, until });
   let total = 0;
   for (let count; (count = (await query(store, extendSql, values)).length) > 0;) total += count;
   return total;

@@ -76,6 +76,8 @@ create table inbox.cancellation (
   tenant text collate "C" not null,
   message_key text collate "C",
   cancelled_by text,
+  -- Of an effect that was cancelled in hand. It finds the effect in the history if that expires there.
+  digest uuid,
   constraint cancellation_pkey PRIMARY KEY (queue, slot, id)
 );
 

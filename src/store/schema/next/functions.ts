@@ -57,6 +57,10 @@ begin
      order by w.position
   loop
     ended_at := ended_at + interval '1 microsecond';
+    if e.outcome = 'expired' then
+      -- A renewal may have extended it just too late. The next one must find it.
+      e.expires_at := least(e.expires_at, ended_at);
+    end if;
     -- The row is there if the effect was requested again after the cleanup had deleted its id. What was erased stays erased.
     insert into inbox.inbox_history as h
       (digest, handled_at, outcome, consumer, source, tenant, producer, message_id, message_key, message_type, message_time,
@@ -99,8 +103,8 @@ begin
     return 'already-sent';
   elsif seen.standing = 'in-hand' then
     new_id := gen_random_uuid();
-    insert into inbox.cancellation (id, position, queue, slot, pending, tenant, message_key, cancelled_by)
-    values (new_id, effect.position, effect.queue, effect.slot, true, effect.tenant, effect.message_key, who);
+    insert into inbox.cancellation (id, position, queue, slot, pending, tenant, message_key, cancelled_by, digest)
+    values (new_id, effect.position, effect.queue, effect.slot, true, effect.tenant, effect.message_key, who, effect.digest);
   elsif seen.standing = 'locked' or effect.source = '(resend)' then
     perform inbox.withdraw_by(queue_name, effect.position, seen.is_lost, who);
     perform inbox.leave_to_relay(effect, false);
@@ -156,6 +160,35 @@ end
 $$;
 
 comment on function inbox.deadlines is 'For effects that were just taken: how much of their lifetime is left, how long ago their first attempt since the last decision or renewal began, and whether one may have arrived. Records an ambiguous attempt for suspects. No row: no lifetime and no attempt.';
+
+create or replace function inbox.finish_cancellations(queue_name text, slot_number smallint, lost bigint[])
+returns void
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  looked_at constant timestamptz := clock_timestamp();
+  one record;
+begin
+  for one in select c.* from inbox.cancellation c where c.queue = queue_name and c.slot = slot_number loop
+    if one.pending then
+      perform from inbox.waiting w where w.position = one.position and w.state <> 'discarded' for update skip locked;
+      if found then
+        perform inbox.withdraw_by(queue_name, one.position, coalesce(one.position = any (lost), false), one.cancelled_by);
+      else
+        -- It is sent or has expired by now, unless someone else has locked it.
+        continue when exists (select from inbox.waiting w where w.position = one.position and w.state <> 'discarded');
+        perform inbox.cancel_expired(queue_name, one.digest, one.cancelled_by);
+      end if;
+    end if;
+    update inbox.parked_key k set due_at = looked_at
+     where k.queue = queue_name and k.tenant = one.tenant and k.message_key = one.message_key;
+    delete from inbox.cancellation c where c.queue = queue_name and c.slot = slot_number and c.id = one.id;
+  end loop;
+end
+$$;
 
 create or replace function inbox.replace_effect(
   proof text, queue_name text, identity uuid, bundled_id text, new_key text, new_type text, new_time text, new_headers text,
@@ -236,6 +269,8 @@ as $$
 declare
   valid_slots smallint[];
   valid_tokens bigint[];
+  alive_at timestamptz;
+  renewed bigint[];
   settled bigint[];
   removed_position bigint;
   failed_at timestamptz;
@@ -249,6 +284,13 @@ begin
              and (s.slot, s.lease_token) in (select * from unnest(slots || done_slots, tokens || done_tokens))
            order by s.slot
              for no key update) l;
+  if 'expired' = any (outcomes) then
+    -- A renewal has extended the lifetime since the relay took the effect. That verdict is void, and the effect is taken again.
+    alive_at := clock_timestamp() + interval '1 second';
+    renewed := array(select w.position from inbox.waiting w where w.position = any (positions) and w.expires_at > alive_at);
+    tokens := array(select case when (v.outcome = 'expired' and v.position = any (renewed)) is not true then v.token end
+                      from unnest(tokens, positions, outcomes) with ordinality as v (token, position, outcome, n) order by v.n);
+  end if;
   if cardinality(positions) > 0 then
     if inbox.keeps_effects(queue_name) then
       perform inbox.keep_effects(array_agg(v.position), array_agg(v.outcome), null, false)
@@ -331,7 +373,24 @@ begin
 end
 $$;
 
-create or replace function inbox.renew_effects(digests uuid[], counted_at timestamptz, lifetime bigint)
+create or replace function inbox.restore_key(identity uuid, its_family uuid, reserved uuid, did_share bool)
+returns void
+language plpgsql
+set jit = off
+as $$
+begin
+  if did_share is not null then
+    insert into inbox.effect_key (digest, family, reserves, shares_id)
+    values (identity, its_family, case when not did_share then reserved end, did_share) on conflict do nothing;
+    -- Another producer may have reserved the id since.
+    insert into inbox.effect_key (digest, family, shares_id) values (identity, its_family, did_share) on conflict do nothing;
+  end if;
+end
+$$;
+
+comment on function inbox.restore_key is 'Gives an effect whose id the cleanup has deleted the idempotency key that it had. did_share: shares_id of its row in the history.';
+
+create or replace function inbox.renew_effects(digests uuid[], families uuid[], reserved uuid[], counted_at timestamptz, lifetime bigint)
 returns text[]
 language plpgsql
 set jit = off
@@ -380,6 +439,7 @@ begin
       -- The cleanup has deleted its id.
       f.position := inbox.position_in(inbox.new_positions(1), 1);
       insert into inbox.effect (digest, position, requested_at, fingerprint, is_declared) values (h.digest, f.position, now_at, h.fingerprint, true);
+      perform inbox.restore_key(h.digest, families[n], reserved[n], h.shares_id);
     end if;
     -- A cancellation whose snapshot is older than this renewal fails on that row.
     update inbox.inbox_history o set outcome = o.outcome where o.digest = h.digest;
@@ -406,5 +466,68 @@ begin
 end
 $$;
 
-comment on function inbox.renew_effects is 'Says of each of these effects whether it had expired unsent by counted_at, and can get a new lifetime: queued, erased, waiting if it has one already, reused if it has ended in another way since, or later if it had not expired by then. With a lifetime in milliseconds, it renews those that can. At read committed.';
+comment on function inbox.renew_effects is 'Says of each of these effects whether it had expired unsent by counted_at, and can get a new lifetime: queued, erased, waiting if it has one already, reused if it has ended in another way since, or later if it had not expired by then. With a lifetime in milliseconds, it renews those that can. families and reserved: as in effect_key. At read committed.';
+
+create or replace function inbox.resend_effects(
+  digests uuid[], sources text[], prints text[], families uuid[], reserved uuid[], counted_at timestamptz, is_dry_run bool
+)
+returns text[]
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+set plan_cache_mode = force_generic_plan
+as $$
+declare
+  now_at constant timestamptz := clock_timestamp();
+  blocks bigint[];
+  answers text[] := '{}';
+  h inbox.inbox_history;
+  known record;
+  last_sent_at timestamptz;
+  new_position bigint;
+  new_slot smallint;
+begin
+  if not is_dry_run then
+    -- An erasure or a second resend waits here, and then sees the queued effects. The cleanup of ids waits for the second lock.
+    perform from inbox.inbox_history o where o.digest = any (digests) order by o.digest for update;
+    perform from inbox.effect f where f.digest = any (digests) order by f.digest for update;
+    blocks := inbox.new_positions(cardinality(digests));
+  end if;
+  for n in 1 .. cardinality(digests) loop
+    select o.* into h from inbox.inbox_history o
+     where o.digest = digests[n] and o.source || '' = sources[n] and o.fingerprint = decode(prints[n], 'hex') and o.outcome = 'sent';
+    select f.requested_at, (select w.state from inbox.waiting w where w.position = f.position) as state,
+           exists (select from inbox.attempt a where a.digest = f.digest and a.at > counted_at offset 0) as was_waiting
+      into known
+      from inbox.effect f where f.digest = digests[n];
+    select max(o.handled_at) into last_sent_at
+      from (select o.handled_at, o.outcome from inbox.inbox_history o where o.digest = digests[n] offset 0) o where o.outcome = 'sent';
+    answers[n] := case when h.headers is null then 'erased'
+                       when h.expires_at <= now_at then 'expired'
+                       when greatest(known.requested_at, last_sent_at) > h.handled_at then 'reused'
+                       when known.state <> 'discarded' or known.was_waiting then 'waiting'
+                       else 'queued' end;
+    continue when is_dry_run or answers[n] <> 'queued';
+    new_position := inbox.position_in(blocks, n);
+    new_slot := inbox.slot_of(h.message_key, h.digest);
+    if known.requested_at is not null then
+      update inbox.effect f set position = new_position where f.digest = h.digest;
+    else
+      -- The cleanup has deleted its id. It gets back what keeps it sent, and under the same idempotency key.
+      insert into inbox.effect (digest, position, requested_at, fingerprint, is_declared)
+      values (h.digest, new_position, h.handled_at, h.fingerprint, true);
+      insert into inbox.attempt (at, position, digest, queue, outcome, tenant, producer, message_id)
+      values (h.handled_at, 0, h.digest, h.consumer, 'sent', h.tenant, h.producer, h.message_id);
+      perform inbox.restore_key(h.digest, families[n], reserved[n], h.shares_id);
+    end if;
+    insert into inbox.waiting
+      (position, queue, slot, source, expires_at, digest, tenant, producer, message_id, message_key, message_type, message_time, headers,
+       payload, payload_key_id, fingerprint, fingerprint_mode)
+    values (new_position, h.consumer, new_slot, '(resend)', h.expires_at, h.digest, h.tenant, h.producer, h.message_id, h.message_key,
+            h.message_type, h.message_time, h.headers, h.payload, h.payload_key_id, h.fingerprint, nullif(h.fingerprint_mode, ''));
+  end loop;
+  return answers;
+end
+$$;
 `)];

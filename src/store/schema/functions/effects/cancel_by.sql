@@ -19,8 +19,8 @@ begin
     return 'already-sent';
   elsif seen.standing = 'in-hand' then
     new_id := gen_random_uuid();
-    insert into inbox.cancellation (id, position, queue, slot, pending, tenant, message_key, cancelled_by)
-    values (new_id, effect.position, effect.queue, effect.slot, true, effect.tenant, effect.message_key, who);
+    insert into inbox.cancellation (id, position, queue, slot, pending, tenant, message_key, cancelled_by, digest)
+    values (new_id, effect.position, effect.queue, effect.slot, true, effect.tenant, effect.message_key, who, effect.digest);
   elsif seen.standing = 'locked' or effect.source = '(resend)' then
     perform inbox.withdraw_by(queue_name, effect.position, seen.is_lost, who);
     perform inbox.leave_to_relay(effect, false);

@@ -17,8 +17,9 @@ begin
       if found then
         perform inbox.withdraw_by(queue_name, one.position, coalesce(one.position = any (lost), false), one.cancelled_by);
       else
-        -- It is sent by now, unless someone else has locked it.
+        -- It is sent or has expired by now, unless someone else has locked it.
         continue when exists (select from inbox.waiting w where w.position = one.position and w.state <> 'discarded');
+        perform inbox.cancel_expired(queue_name, one.digest, one.cancelled_by);
       end if;
     end if;
     update inbox.parked_key k set due_at = looked_at

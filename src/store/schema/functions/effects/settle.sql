@@ -14,6 +14,8 @@ as $$
 declare
   valid_slots smallint[];
   valid_tokens bigint[];
+  alive_at timestamptz;
+  renewed bigint[];
   settled bigint[];
   removed_position bigint;
   failed_at timestamptz;
@@ -27,6 +29,13 @@ begin
              and (s.slot, s.lease_token) in (select * from unnest(slots || done_slots, tokens || done_tokens))
            order by s.slot
              for no key update) l;
+  if 'expired' = any (outcomes) then
+    -- A renewal has extended the lifetime since the relay took the effect. That verdict is void, and the effect is taken again.
+    alive_at := clock_timestamp() + interval '1 second';
+    renewed := array(select w.position from inbox.waiting w where w.position = any (positions) and w.expires_at > alive_at);
+    tokens := array(select case when (v.outcome = 'expired' and v.position = any (renewed)) is not true then v.token end
+                      from unnest(tokens, positions, outcomes) with ordinality as v (token, position, outcome, n) order by v.n);
+  end if;
   if cardinality(positions) > 0 then
     if inbox.keeps_effects(queue_name) then
       perform inbox.keep_effects(array_agg(v.position), array_agg(v.outcome), null, false)

@@ -35,6 +35,10 @@ begin
      order by w.position
   loop
     ended_at := ended_at + interval '1 microsecond';
+    if e.outcome = 'expired' then
+      -- A renewal may have extended it just too late. The next one must find it.
+      e.expires_at := least(e.expires_at, ended_at);
+    end if;
     -- The row is there if the effect was requested again after the cleanup had deleted its id. What was erased stays erased.
     insert into inbox.inbox_history as h
       (digest, handled_at, outcome, consumer, source, tenant, producer, message_id, message_key, message_type, message_time,

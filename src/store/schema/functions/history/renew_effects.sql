@@ -1,7 +1,7 @@
 -- Says of each of these effects whether it had expired unsent by counted_at, and can get a new lifetime: queued, erased, waiting if it has
 -- one already, reused if it has ended in another way since, or later if it had not expired by then. With a lifetime in milliseconds, it
--- renews those that can. At read committed.
-create or replace function inbox.renew_effects(digests uuid[], counted_at timestamptz, lifetime bigint)
+-- renews those that can. families and reserved: as in effect_key. At read committed.
+create or replace function inbox.renew_effects(digests uuid[], families uuid[], reserved uuid[], counted_at timestamptz, lifetime bigint)
 returns text[]
 language plpgsql
 set jit = off
@@ -50,6 +50,7 @@ begin
       -- The cleanup has deleted its id.
       f.position := inbox.position_in(inbox.new_positions(1), 1);
       insert into inbox.effect (digest, position, requested_at, fingerprint, is_declared) values (h.digest, f.position, now_at, h.fingerprint, true);
+      perform inbox.restore_key(h.digest, families[n], reserved[n], h.shares_id);
     end if;
     -- A cancellation whose snapshot is older than this renewal fails on that row.
     update inbox.inbox_history o set outcome = o.outcome where o.digest = h.digest;

@@ -51,12 +51,7 @@ begin
       values (h.digest, new_position, h.handled_at, h.fingerprint, true);
       insert into inbox.attempt (at, position, digest, queue, outcome, tenant, producer, message_id)
       values (h.handled_at, 0, h.digest, h.consumer, 'sent', h.tenant, h.producer, h.message_id);
-      if h.shares_id is not null then
-        insert into inbox.effect_key (digest, family, reserves, shares_id)
-        values (h.digest, families[n], case when not h.shares_id then reserved[n] end, h.shares_id) on conflict do nothing;
-        -- Another producer may have reserved the id since.
-        insert into inbox.effect_key (digest, family, shares_id) values (h.digest, families[n], h.shares_id) on conflict do nothing;
-      end if;
+      perform inbox.restore_key(h.digest, families[n], reserved[n], h.shares_id);
     end if;
     insert into inbox.waiting
       (position, queue, slot, source, expires_at, digest, tenant, producer, message_id, message_key, message_type, message_time, headers,
