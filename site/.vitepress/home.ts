@@ -38,7 +38,7 @@ export const homeFront = {
   ],
 };
 
-const shownSections = ["A service for Stripe", "A service for Kafka", "Limits", "Speed", "Alternatives"];
+const shownSections = ["A service for Stripe", "A service for Kafka", "Limits", "Speed"];
 
 /** The rest of the home page. It comes from the README, whose programs are tested. */
 export function homeMarkdown(): string {

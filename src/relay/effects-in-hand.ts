@@ -157,7 +157,9 @@ export class EffectsInHand {
   conclude(taken: TakenMessage, verdict: Verdict, cause?: unknown): void {
     const { settings, record, settler, slots } = this.#parts;
     record.add(taken, verdict, cause);
-    if (verdict.action !== "settle") this.#holdKey(taken);
+    // A renewal may have extended that lifetime. The effect is then taken again, and must not be overtaken.
+    const hasExpiredInHand = verdict.outcome === "expired" && taken.expired !== true;
+    if (verdict.action !== "settle" || hasExpiredInHand) this.#holdKey(taken);
     settler.add(withEnd(settings.name, taken, verdict));
     this.#countOpen(taken, -1);
     slots.done(taken.lease);

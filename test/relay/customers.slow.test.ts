@@ -426,18 +426,20 @@ async function sharedDestination(t: TestContext) {
 
 const forAnHour = { renewForMs: 3_600_000, atMost: 10 };
 
-test("an effect that a relay holds when its lifetime is extended is sent", async (t) => {
+test("an effect that a relay holds when its lifetime is extended is sent, before the later ones of its key", async (t) => {
   const { declare, calls, mayAnswer } = await sharedDestination(t);
   const { send, start, admin } = await declare("shop", { history: "1d" });
   await send("missed", 0);
   for (const id of ["slow", "held"]) await send(id, 3_000, { key: "plan" });
+  await send("later", 600_000, { key: "plan" });
   await start();
   await until(() => calls.length === 1);
-  assert.equal((await admin.resend(webhooks, ann, forAnHour)).extended, 2);
+  assert.equal((await admin.resend(webhooks, ann, forAnHour)).extended, 3);
   await sleep(3_000);
   mayAnswer.open();
   await until(async () => (await admin.countWaiting({})) === 0);
-  assert.deepEqual(calls.map(({ id }) => id).sort(), ["held", "missed", "slow"]);
+  const ids = calls.map(({ id }) => id);
+  assert.deepEqual([ids.length, ids.filter((id) => id !== "missed")], [4, ["slow", "held", "later"]]);
 });
 
 test("an effect that is cancelled in a relay's hand, and expires there, is not renewed", async (t) => {
@@ -450,7 +452,10 @@ test("an effect that is cancelled in a relay's hand, and expires there, is not r
   await sleep(3_000);
   mayAnswer.open();
   await until(async () => (await admin.countWaiting({})) === 0);
-  assert.equal((await admin.resend(webhooks, ann, forAnHour)).matched, 0);
+  // The relay may not have finished the cancellation yet.
+  await admin.resend(webhooks, ann, forAnHour);
+  await until(async () => (await admin.listHistory({ ...webhooks, outcome: "cancelled" })).rows.length === 1);
+  assert.deepEqual([calls.length, (await admin.resend(webhooks, ann, forAnHour)).matched], [1, 0]);
 });
 
 test("of what still waits, a renewal takes only the effects that would enter its histories", async (t) => {

@@ -16,7 +16,7 @@ export interface Lanes {
   again(key: string, take: () => readonly Item[]): void;
   /** Takes out all messages that no lane has begun, in order. */
   takeUnstarted(): Item[];
-  /** When a batch has last begun or ended, by `performance.now()`. `undefined` if no lane is busy. */
+  /** When a batch has last begun or ended, by `performance.now()`. `undefined` unless busy lanes leave no room for another. */
   stillSince(): number | undefined;
   /** Resolves when nothing is queued and nothing is being worked on. */
   idle(): Promise<void>;
@@ -82,14 +82,20 @@ export function createLanes(
   let batches = 0;
   let scheduled = false;
   let movedAt = 0;
+  /** The last message that found no room. */
+  let turnedAway: Item | undefined;
   let again: NodeJS.Timeout | undefined;
+
+  const isFull = (plan: LanePlan): boolean =>
+    busy >= plan.lanes || (plan.size > 1 && batches >= plan.batches);
 
   /** Starts a lane if there is a message and room for it. */
   function start(chain?: Chain): boolean {
     const first = lines.next?.item;
     if (first === undefined || (returning.length > 0 && !returnedLast)) return false;
     const plan = planFor(first);
-    if (busy >= plan.lanes || (plan.size > 1 && batches >= plan.batches)) return false;
+    turnedAway = isFull(plan) ? first : undefined;
+    if (turnedAway !== undefined) return false;
     returnedLast = false;
     void run(plan, chain ?? new Chain(count));
     return true;
@@ -210,7 +216,8 @@ export function createLanes(
       startSoon();
       return lines.clear();
     },
-    stillSince: () => (busy > 0 ? movedAt : undefined),
+    stillSince: () =>
+      busy > 0 && turnedAway !== undefined && isFull(planFor(turnedAway)) ? movedAt : undefined,
     idle: () => (lines.size === 0 ? Promise.resolve() : new Promise((resolve) => void waiting.push(resolve))),
   };
 }

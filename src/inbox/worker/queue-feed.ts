@@ -86,7 +86,7 @@ export class QueueFeed {
   #stopped = false;
   /** Whether the last take found nothing. A message that ends then changes nothing, unless it frees its slot. */
   #foundNothing = false;
-  /** The lanes' last move before it gave back what waited for them. It takes nothing until their next move. */
+  /** The lanes' last move before it gave back what waited for them. It takes nothing until they move or get room. */
   #stalledSince: number | undefined;
 
   constructor(parts: QueueFeedParts) {

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import pg from "pg";
+import { defineConsumer } from "../../../src/index.ts";
+import { shop } from "../../consumer/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { gate, until } from "../../support/wait.ts";
 import { message, testInbox } from "../support.ts";
@@ -57,4 +60,39 @@ test("a worker that has given back its messages goes on, even if it cannot look 
   hang.open();
   await Promise.all(pages);
   await until(() => applied === 40);
+});
+
+test("a worker that has given back its messages takes them again when the pool has room, although a handler still runs", async (t) => {
+  const place = await shop(t);
+  const [long, others] = [gate(), gate()];
+  const begun: string[] = [];
+  const other = { handler: ({ id }: { id: string }) => (begun.push(id), others.opened) };
+  const own = {
+    handler: ({ id }: { id: string }) => (begun.push(id), id === "long" ? long.opened : undefined),
+  };
+  const consumer = place.closing(
+    defineConsumer({
+      ...place.options,
+      pool: () => new pg.Pool({ connectionString: place.url, max: 10 }),
+      handlerTimeoutMs: 600_000,
+      routes: { own, b: other, c: other, d: other },
+    }),
+  );
+  const accept = (route: "own" | "b" | "c" | "d", id: string) =>
+    consumer.route(route).accept({ producer: "shop", id, key: id, json: {} });
+  try {
+    await consumer.start({ port: false, signals: false });
+    await accept("own", "long");
+    await until(() => begun.length === 1);
+    for (const route of ["b", "c", "d"] as const)
+      for (let n = 0; n < 5; n++) await accept(route, `${route}${n}`);
+    await sleep(2_000);
+    await accept("own", "short");
+    await sleep(7_000);
+    assert.ok(!begun.includes("short"));
+    others.open();
+    await until(() => begun.includes("short"));
+  } finally {
+    for (const { open } of [long, others]) open();
+  }
 });

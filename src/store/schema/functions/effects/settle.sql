@@ -31,6 +31,7 @@ begin
              for no key update) l;
   if 'expired' = any (outcomes) then
     -- A renewal has extended the lifetime since the relay took the effect. That verdict is void, and the effect is taken again.
+    perform from inbox.waiting w where w.position = any (positions) order by w.position for no key update;
     alive_at := clock_timestamp() + interval '1 second';
     renewed := array(select w.position from inbox.waiting w where w.position = any (positions) and w.expires_at > alive_at);
     tokens := array(select case when (v.outcome = 'expired' and v.position = any (renewed)) is not true then v.token end
