@@ -20,7 +20,7 @@ const isKept = `(select d.keeps_effects and d.source = coalesce($10::text, d.sou
 
 /** Whether `w` matches, is no resend, and has a lifetime that ends between $11 and $12. */
 const endsBetween = `${matchesFilter} and w.source = '' and ${isKept}
-   and w.expires_at >= coalesce($11::text::timestamptz, '-infinity') and w.expires_at < $12::text::timestamptz`;
+   and w.expires_at >= $11::text::timestamptz and w.expires_at < $12::text::timestamptz`;
 
 /** The parameters of `endsBetween`. */
 async function valuesOf(
@@ -32,7 +32,7 @@ async function valuesOf(
   return [
     ...(await filterValues(store, { ...filter, ...named })),
     consumer,
-    since?.toISOString(),
+    since?.toISOString() ?? "-infinity",
     until.toISOString(),
   ];
 }

@@ -7,7 +7,6 @@ language plpgsql
 set jit = off
 set enable_seqscan = off
 set enable_bitmapscan = off
-set plan_cache_mode = force_generic_plan
 as $$
 declare
   now_at constant timestamptz := clock_timestamp();
