@@ -52,6 +52,8 @@ const released = [
   "b87aeaf470db0cb7144ce8cacea1f9547f5f5c7913ff0207b649968c235caf0a",
   "962a594deb562945bd3cf60d5d009f9c7d3983d3b9f14a8b91ab3c926af32554",
   "d7ec1067f469af6c9718b51baac82f9aacfb0a70336b0c136c0eba8365a8be9d",
+  "6aa31a6be16428aab4906252fa5e5c531d07314ee1193656c6a45b6303d6471d",
+  "b1f92af7f56bc4ae5292b3c5d4e96bea4955f7345d3467327ce6fd7acc60c7bd",
 ];
 
 const hashOf = ({ sql }: Step): string => createHash("sha256").update(sql('"inbox"')).digest("hex");

@@ -1,14 +1,4 @@
-import { step, type Step } from "../step.ts";
+import type { Step } from "../step.ts";
 
 /** The changes of tables, indexes and views since the last release, in their order. Make each with `step`. */
-export const tableSteps = (): readonly Step[] => [
-  step(
-    "put-off-effects",
-    ["waiting", "cancellation"],
-    `alter table inbox.waiting add column put_off_until timestamptz;
-comment on column inbox.waiting.put_off_until is
-  'Equals due_at while a relay has put the effect off without an attempt, as for a recipient that is paused.';
-alter table inbox.cancellation add column digest uuid;
-comment on column inbox.cancellation.digest is 'Of an effect that was cancelled in hand. It finds the effect in the history if that expires there.';`,
-  ),
-];
+export const tableSteps = (): readonly Step[] => [];

@@ -36,6 +36,8 @@ import { tableSteps as tableSteps39 } from "./39-tables.ts";
 import { functionSteps as functionSteps40 } from "./40-functions.ts";
 import { tableSteps as tableSteps41 } from "./41-tables.ts";
 import { functionSteps as functionSteps44 } from "./44-functions.ts";
+import { tableSteps as tableSteps45 } from "./45-tables.ts";
+import { functionSteps as functionSteps46 } from "./46-functions.ts";
 
 /** The steps that databases may have already. They never change. */
 export const releasedSteps = (): readonly Step[] => [
@@ -77,4 +79,6 @@ export const releasedSteps = (): readonly Step[] => [
   ...functionSteps40(),
   ...tableSteps41(),
   ...functionSteps44(),
+  ...tableSteps45(),
+  ...functionSteps46(),
 ];
