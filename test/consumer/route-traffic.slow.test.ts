@@ -78,6 +78,11 @@ test("a changed secret shows everywhere but in /health, until the route takes a 
   const fast = { [tuning]: { tallyEveryMs: 20, progressEveryMs: 50 } };
   const replicas = [await open(fast).start(quietly), await open(fast).start(quietly)];
   for (let i = 0; i < 5; i++) assert.equal((await replicas[0]!.fetch(push(secret))).status, 204);
+  // A slow write would date these requests later than the refusals.
+  await until(
+    () => admin.routes(),
+    ([route]) => route?.taken === 5,
+  );
   for (const [i, request] of wrong(12).entries())
     assert.equal((await replicas[i % 2]!.fetch(request)).status, 401);
   await until(
