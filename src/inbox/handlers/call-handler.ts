@@ -105,7 +105,11 @@ export async function callHandler<Subject>(
       sealed.watch();
       value = await interrupt.race(value);
     }
-    if (orm?.flush !== undefined) await interrupt.race(orm.call(sealed, db!, orm.flush) as Promise<void>);
+    if (orm?.flush !== undefined) {
+      // In the handler's task, so that the message fails if a rollback undoes these writes.
+      const flush = (given: object): unknown => callAsTask(own, true, () => orm.flush!(given));
+      await interrupt.race(orm.call(sealed, db!, flush) as Promise<void>);
+    }
   } catch (thrown) {
     own.finish("failed");
     sealed.addFirstError(thrown);

@@ -86,7 +86,7 @@ const known: Record<ClientName, Record<string, Expected>> = {
     "global process: all[try{wait(200); transaction{wait(400); throw}}, try{transaction{wait(400); write; wait(400); try{duplicate}; send}}]":
       crosses,
   },
-  "mikro-orm": ofDb,
+  "mikro-orm": { ...ofDb, "both process: float{global.transaction{throw; slow}}; global.persist": "whole" },
   sequelize: {
     ...ofDb,
     ...byHand("db"),
