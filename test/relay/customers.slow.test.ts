@@ -6,7 +6,6 @@ import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import test, { type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import type pg from "pg";
 import { readStatus } from "../../src/brokers/http/read-status.ts";
 import { createAdmin, defineConsumer, sent, subscribe, type EffectInput } from "../../src/index.ts";
 import {
@@ -20,6 +19,7 @@ import { effectOf } from "../../src/relay/effect.ts";
 import { runHere } from "../cli/in-process.ts";
 import { desk } from "../console/desk.ts";
 import { shop } from "../consumer/support.ts";
+import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { testRandom } from "../support/seed.ts";
@@ -71,16 +71,8 @@ async function service(t: TestContext, respond: Respond, options: Partial<Webhoo
   await consumer.start({ port: false, signals: false });
   const admin = createAdmin({ store });
   async function send(tenant: string, id: string, more: Partial<EffectInput> = {}): Promise<void> {
-    const client = await place.pool.connect();
-    await client.query("begin");
-    await consumer.outbox.send(client, {
-      ...more,
-      destination: "webhooks",
-      tenant,
-      id,
-      json: { id },
-    } as never);
-    await client.query("commit").finally(() => client.release());
+    const effect = { ...more, ...webhooks, tenant, id, json: { id } };
+    await inTransaction(place.pool, (tx) => consumer.outbox.send(tx, effect as never));
   }
   const explain = async (tenant: string, id: string) =>
     (await admin.explain({ ...webhooks, tenant, id }))[0]!;
@@ -406,19 +398,15 @@ async function sharedDestination(t: TestContext) {
         destinations: { webhooks: { deliver, ...(history && { history }) } },
       }),
     );
-    const inTransaction = async <T>(work: (client: pg.PoolClient) => Promise<T>): Promise<T> => {
-      const client = await place.pool.connect();
-      await client.query("begin");
-      const result = await work(client);
-      await client.query("commit").finally(() => client.release());
-      return result;
-    };
     return {
       admin: createAdmin({ store: await consumer.store() }),
       start: () => consumer.start({ port: false, signals: false }),
       send: (id: string, lifetimeMs: number, rest = {}) =>
-        inTransaction((tx) => consumer.outbox.send(tx, { ...webhooks, id, json: {}, lifetimeMs, ...rest })),
-      cancel: (id: string) => inTransaction((tx) => consumer.outbox.cancel(tx, { ...webhooks, id })),
+        inTransaction(place.pool, (tx) =>
+          consumer.outbox.send(tx, { ...webhooks, id, json: {}, lifetimeMs, ...rest }),
+        ),
+      cancel: (id: string) =>
+        inTransaction(place.pool, (tx) => consumer.outbox.cancel(tx, { ...webhooks, id })),
     };
   }
   return { declare, calls, mayAnswer, pool: place.pool };

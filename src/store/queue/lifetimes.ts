@@ -18,7 +18,7 @@ const isKept = `(select d.keeps_effects and d.source = coalesce($10::text, d.sou
                          or d.keeps_effects and not exists (select from inbox.retention r where r.consumer = w.producer))
                   order by d.producer in (w.producer, split_part(w.producer, '#', 1)) desc, d.keeps_effects desc, d.history_ms desc limit 1)`;
 
-/** Whether `w` matches, is no resend, and has a lifetime that ends between $11 and $12. */
+/** Whether `w` matches, is not a resend, and has a lifetime that ends between $11 and $12. */
 const endsBetween = `${matchesFilter} and w.source = '' and ${isKept}
    and w.expires_at >= $11::text::timestamptz and w.expires_at < $12::text::timestamptz`;
 

@@ -10,7 +10,7 @@ select count(*)::int as count,
 
 /** Without the message's id, no list shows the row. The cleanup deletes it by its age. */
 const insertSql = `
-insert into inbox.attempt (digest, queue, outcome, producer, code) values ($1::text::uuid, $2::text, 'failed', $3::text, 'lone-timeout')`;
+insert into inbox.attempt (digest, queue, outcome, producer, code) values ($1::text::uuid, $2::text, 'failed', $3::text, $4::text)`;
 
 /**
  * Records that a message has timed out although another one was applied `appliedAgoMs` ago, and resolves with how often that has happened.
@@ -31,7 +31,7 @@ export function recordLoneTimeout(
       agoMs,
     ]);
     if (!known!.isAfterSuccess) return 0;
-    await connection.rows(insertSql, [sibling, consumer, producer]);
+    await connection.rows(insertSql, [sibling, consumer, producer, "lone-timeout"]);
     return known!.count + 1;
   });
 }
@@ -43,9 +43,6 @@ select (extract(epoch from statement_timestamp() - min(a.at)) * 1000)::float8 as
    and a.at > coalesce((select max(q.decided_at) from inbox.quarantine q
                          where (q.digest = $2::text::uuid and q.status || '' = 'retried') or q.repaired_digest = $2::text::uuid), '-infinity')`;
 
-const noteTimeoutSql = `
-insert into inbox.attempt (digest, queue, outcome, producer, code) values ($1::text::uuid, $2::text, 'failed', $3::text, 'first-timeout')`;
-
 /** Resolves with the milliseconds since a message first timed out. If this is its first timeout, it records that and resolves with 0. */
 export async function sinceFirstTimeout(
   store: StoreCore,
@@ -55,6 +52,6 @@ export async function sinceFirstTimeout(
   const sibling = siblingDigest(digest, "first timeout");
   const [first] = await query<{ readonly ms: number | undefined }>(store, firstTimeoutSql, [sibling, digest]);
   if (typeof first?.ms === "number") return first.ms;
-  await query(store, noteTimeoutSql, [sibling, consumer, producer]);
+  await query(store, insertSql, [sibling, consumer, producer, "first-timeout"]);
   return 0;
 }
