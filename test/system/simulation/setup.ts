@@ -53,6 +53,8 @@ export interface Setup {
   readonly outbox: "context" | "around" | "own";
   readonly effectIds: "given" | "derived";
   readonly destinations: "http" | "function";
+  /** Whether `webhookDestination` takes the place of `httpDestination`. */
+  readonly sendsWebhooks?: boolean;
   /** How long a call of a destination may take. */
   readonly callTimeoutMs: number;
   /** Whether `acceptFrom` keeps a copy of the queue `orders`. */
@@ -151,6 +153,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
   const relay = chance("relay", 0.2) && current && !declared ? "job" : "service";
   const byType = chance("byType", 0.4) && recent && form !== "batch";
   const forgets = chance("forgets", 0.6) && times === "zoned" && protect === "ids";
+  const destinations = oneOf("destinations", { http: 3, function: 2 });
   const knowsEarly =
     byType && outbox !== "around" && waysOfIgnoredCopies({ ways: others, declared }).length > 0;
   return {
@@ -186,7 +189,8 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     times,
     outbox,
     effectIds: chance("effectIds", 0.5) || outbox === "own" ? "given" : "derived",
-    destinations: oneOf("destinations", { http: 3, function: 2 }),
+    destinations,
+    sendsWebhooks: chance("sendsWebhooks", 0.4) && destinations === "http" && (from ?? release) === "src",
     // A job runs in the simulation's own process. On a busy machine, none of its calls would end in 400 ms.
     callTimeoutMs: chance("callTimeoutMs", 0.5) && relay === "service" ? 400 : 3_600_000,
     archive: chance("archive", 0.3) && tenants.length === 0,

@@ -9,13 +9,13 @@ export const renewal: Event = {
   async prepare(world) {
     await requestElsewhere(
       world,
-      ids.map((id) => ({ id, destination, key: "plan", json: {}, lifetimeMs: 0 })),
+      ids.map((id) => ({ id, destination, tenant: "acme", key: "plan", json: {}, lifetimeMs: 0 })),
     );
     await world.fleet.drain();
   },
   command(world) {
     const inSchema = world.has("many-schemas") ? ["--schema", world.schemas.at(-1)!] : [];
-    const filter = ["--destination", destination, ...inSchema];
+    const filter = ["--destination", destination, "--tenant", "acme", ...inSchema];
     return world.operator.untilDone(
       "history",
       "resend",

@@ -15,6 +15,7 @@ import {
   type Source,
 } from "transactional-inbox";
 import type { Effect } from "transactional-inbox/relay";
+import { customerWebhooks } from "./customer.ts";
 import { eraseFromHandler } from "./erasures.ts";
 import { callMs } from "./gate.ts";
 import { joinedOn, type JoinedClient } from "./joined-client.ts";
@@ -96,12 +97,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
             deliver: (effect) => receive(world, effect),
             ...(world.has("sent-history", "resend") && { history: "30d" }),
           },
-          ...(world.has("renewal") && {
-            customers: {
-              history: "30d",
-              deliver: ({ id }: Effect) => (world.journal.renewed.push(id), sent()),
-            },
-          }),
+          ...(world.has("renewal") && { customers: customerWebhooks(world.journal) }),
         }
       : {},
   });

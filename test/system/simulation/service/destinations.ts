@@ -3,7 +3,9 @@ import type { Answer, Effect, RelayOptions } from "transactional-inbox/relay";
 import { destinationNames, now, rateLimit, retryOf, type Report, type Start } from "../protocol.ts";
 import type { Product } from "../release.ts";
 
-/** The relay's destinations: the built-in one for HTTP, or functions that call the same server. */
+const secret = `whsec_${Buffer.alloc(24, 1).toString("base64")}`;
+
+/** The relay's destinations: a built-in one for HTTP, or functions that call the same server. */
 export function destinationsOf(
   { relay }: Product,
   start: Pick<Start, "setup" | "destinationUrl" | "process">,
@@ -39,12 +41,14 @@ export function destinationsOf(
     return relay.again(error, { fault: "destination", pauseMs: forMs });
   }
 
+  function destinationAt(url: string) {
+    if (setup.destinations === "function") return { deliver, ...options };
+    if (setup.sendsWebhooks !== true) return relay.httpDestination({ url, headers, ...options });
+    const endpoint = () => Promise.resolve({ url, secret });
+    return relay.webhookDestination({ endpoint, allowPrivateAddresses: true, headers, ...options });
+  }
+
   return Object.fromEntries(
-    destinationNames.map((name) => [
-      name,
-      setup.destinations === "http"
-        ? relay.httpDestination({ url: `${destinationUrl}/${name}`, headers, ...options })
-        : { deliver, ...options },
-    ]),
+    destinationNames.map((name) => [name, destinationAt(`${destinationUrl}/${name}`)]),
   );
 }
