@@ -92,10 +92,10 @@ export function createLanes(
   /** Starts a lane if there is a message and room for it. */
   function start(chain?: Chain): boolean {
     const first = lines.next?.item;
-    if (first === undefined || (returning.length > 0 && !returnedLast)) return false;
+    if (first === undefined) return false;
     const plan = planFor(first);
     turnedAway = isFull(plan) ? first : undefined;
-    if (turnedAway !== undefined) return false;
+    if (turnedAway !== undefined || (returning.length > 0 && !returnedLast)) return false;
     returnedLast = false;
     void run(plan, chain ?? new Chain(count));
     return true;

@@ -43,6 +43,34 @@ test("a replica whose handlers hang gives back what it has not begun, and each k
   }
 });
 
+test("a replica whose handlers hang gives back new messages while an older one waits to get its lane back", async (t) => {
+  const { inbox, inboxWith } = await testInbox(t, { lanes: 2, handlerTimeoutMs: 600_000 });
+  const other = inboxWith({ handlerTimeoutMs: 600_000 });
+  const [keyHeld, keyFreed, hang] = [gate(), gate(), gate()];
+  let hanging = 0;
+  const sick = inbox.work(({ id }) => (id.startsWith("hang") ? (hanging++, hang.opened) : undefined));
+  onTestEnd(t, async () => (keyFreed.open(), hang.open(), void (await sick.stop())));
+  const holding = other.process(message("holder", { key: "busy" }), () => (keyHeld.open(), keyFreed.opened));
+  await keyHeld.opened;
+  await inbox.accept([message("waiter", { key: "busy" })]);
+  // It has left its lane by now, and waits for the key.
+  await sleep(2_500);
+  for (const count of [1, 2]) {
+    await inbox.accept([message(`hang${count}`, { key: `hang${count}` })]);
+    await until(() => hanging === count);
+  }
+  keyFreed.open();
+  await holding;
+  await sleep(1_000);
+  await inbox.accept(Array.from({ length: 6 }, (_, n) => message(`n${n}`, { key: `n${n}` })));
+  await sleep(1_500);
+
+  let applied = 0;
+  const healthy = other.work(({ id }, { afterCommit }) => afterCommit(() => id.startsWith("n") && applied++));
+  onTestEnd(t, async () => void (await healthy.stop()));
+  await until(() => applied === 6);
+});
+
 test("a worker that has given back its messages goes on, even if it cannot look for a long time after its lanes have moved", async (t) => {
   const { inbox, pool } = await testInbox(t, { lanes: 2, handlerTimeoutMs: 600_000 });
   await inbox.accept(Array.from({ length: 40 }, (_, n) => message(`${n}`, { key: `key ${n}` })));
