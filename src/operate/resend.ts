@@ -107,7 +107,7 @@ const risks = [
 const risksOfRenewal = [
   "These effects were not meant to be sent so late, and your program may have acted on their expiry.",
   "One that has timed out may have arrived. It keeps its idempotency key, but a provider that has forgotten the key will act again.",
-  "They go before the effects of their key that still wait, but after those that the receiver has got meanwhile.",
+  "They go before the effects of their key that still wait, but after those that a relay has sent or taken meanwhile.",
 ];
 
 const othersLiveOn =

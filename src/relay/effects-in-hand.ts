@@ -157,9 +157,8 @@ export class EffectsInHand {
   conclude(taken: TakenMessage, verdict: Verdict, cause?: unknown): void {
     const { settings, record, settler, slots } = this.#parts;
     record.add(taken, verdict, cause);
-    // A renewal may have extended that lifetime. The effect is then taken again, and must not be overtaken.
-    const hasExpiredInHand = verdict.outcome === "expired" && taken.expired !== true;
-    if (verdict.action !== "settle" || hasExpiredInHand) this.#holdKey(taken);
+    // An expired effect never holds its key, even if a renewal brings it back. Otherwise a key that is behind would stop sending.
+    if (verdict.action !== "settle") this.#holdKey(taken);
     settler.add(withEnd(settings.name, taken, verdict));
     this.#countOpen(taken, -1);
     slots.done(taken.lease);

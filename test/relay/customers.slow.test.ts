@@ -414,14 +414,14 @@ async function sharedDestination(t: TestContext) {
 
 const forAnHour = { renewForMs: 3_600_000, atMost: 10 };
 
-test("an effect that a relay holds when its lifetime is extended is sent, before the later ones of its key", async (t) => {
+test("an effect that a relay holds when its lifetime is extended is sent, before those of its key that no relay has taken", async (t) => {
   const { declare, calls, mayAnswer } = await sharedDestination(t);
   const { send, start, admin } = await declare("shop", { history: "1d" });
   await send("missed", 0);
   for (const id of ["slow", "held"]) await send(id, 3_000, { key: "plan" });
-  await send("later", 600_000, { key: "plan" });
   await start();
   await until(() => calls.length === 1);
+  await send("later", 600_000, { key: "plan" });
   assert.equal((await admin.resend(webhooks, ann, forAnHour)).extended, 3);
   await sleep(3_000);
   mayAnswer.open();

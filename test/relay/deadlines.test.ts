@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createAdmin } from "../../src/operate/admin.ts";
 import { effectResults } from "../../src/operate/effect-results.ts";
-import { again, sent } from "../../src/relay/answer.ts";
+import { again, sent, type Answer } from "../../src/relay/answer.ts";
 import type { Destination } from "../../src/relay/destination.ts";
 import type { Effect } from "../../src/relay/effect.ts";
 import { postponed } from "../../src/relay/verdict.ts";
 import { testOutbox, type TestOutbox } from "../outbox/support.ts";
 import { keepLog } from "../support/log.ts";
-import { effect, openDestination, settleEffects, startRelay, takeEffects, until } from "./support.ts";
+import { effect, gate, openDestination, settleEffects, startRelay, takeEffects, until } from "./support.ts";
 
 const hourMs = 3_600_000;
 
@@ -37,6 +37,33 @@ test("an effect whose lifetime ends in the relay's hand is not sent", async (t) 
   await until(place.waiting, (waiting) => waiting.length === 0);
   assert.deepEqual(seen, ["slow"]);
   assert.deepEqual(await outcomesOf(place, ["late"]), ["expired"]);
+});
+
+test("an effect whose lifetime ends in the relay's hand does not hold up its key, even while another key of its slot hangs", async (t) => {
+  const place = await testOutbox(t);
+  const { rows } = await place.pool.query<{ key: string }>(
+    "select n::text as key from generate_series(1, 2000) n where slot_of(n::text, null) = slot_of('k', null) limit 1",
+  );
+  const isOver = async (): Promise<boolean> =>
+    (await place.pool.query("select from waiting where expires_at > clock_timestamp()")).rowCount === 0;
+  const seen: string[] = [];
+  const hang = gate();
+  async function deliver({ id }: Effect): Promise<Answer> {
+    seen.push(id);
+    await (id === "neighbour" ? hang.opened : until(isOver));
+    return sent();
+  }
+  await startRelay(t, place, { there: { deliver, timeoutMs: hourMs } });
+  await place.commit((client) =>
+    place.outbox.sendAll(client, [
+      effect("neighbour", { key: rows[0]!.key }),
+      effect("slow", { key: "k" }),
+      effect("late", { key: "k", lifetimeMs: 1_000 }),
+      effect("next", { key: "k" }),
+    ]),
+  );
+  await until(() => seen.includes("next")).finally(hang.open);
+  assert.deepEqual(seen.toSorted(), ["neighbour", "next", "slow"]);
 });
 
 test("an effect that expires after a failed attempt of an earlier release is not logged as unsent", async (t) => {
