@@ -47,7 +47,8 @@ export class Settler {
       this.#scheduled = false;
       this.#writing ??= this.#writeAll().finally(() => {
         this.#writing = undefined;
-        if (this.#verdicts.length > 0 && !this.#givenUp) this.write();
+        // A verdict or a finished slot may have come since the loop last looked.
+        if (this.#verdicts.length + this.#parts.slots.finished().length > 0 && !this.#givenUp) this.write();
       });
     });
   }
