@@ -31,9 +31,13 @@ export function checkSentHistory(
       )
       .map((row) => row.outcome)
       .join();
+    // docs/operations/resending.md: the history records a cancellation that comes after the expiry.
+    const isTakenBack = journal.changes.some(
+      (change) => effectName(change.effect) === effectName(effect) && change.answer !== "replaced",
+    );
     const truths: readonly string[] = isOpen
       ? [""]
-      : outcome === "ambiguous"
+      : outcome === "ambiguous" || (outcome === "expired" && isTakenBack)
         ? ["cancelled", "expired"]
         : [outcome];
     journal.expect(

@@ -216,7 +216,7 @@ async function carryOut(world: World, entry: Entry, kind: Choice): Promise<void>
   await admin.decide(kind, row.id, decider);
   if (kind !== "discard") return;
   // Without ids, a copy of a repaired message gets an entry of its own. The repair stays applied.
-  if (world.setup.protect === "idempotent" && message?.decision?.kind === "repair" && !isRepair) return;
+  if (world.setup.protect !== "ids" && message?.decision?.kind === "repair" && !isRepair) return;
   // docs/operations/resending.md: an effect that was sent stays sent, even if its resend fails.
   if (effect !== undefined && world.journal.resentAt.has(effectName(effect))) return;
   if (effect !== undefined) world.journal.discardedEffects.add(effectName(effect));
