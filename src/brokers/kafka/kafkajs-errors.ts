@@ -1,10 +1,12 @@
 // kafkajs restarts after most errors, but not after these, although they pass too: while a broker starts, for example.
 const passing = new Set(["KafkaJSGroupCoordinatorNotFound", "KafkaJSTimeout", "KafkaJSLockTimeout"]);
+// After a lost connection, kafkajs can send a request before it has connected again. That error has no name of its own.
+const notConnected = "Broker not connected";
 
 /** Whether kafkajs gives up after this error although a later try can succeed. */
 export function isPassing(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  return passing.has(error.name) || isPassing(error.cause);
+  return passing.has(error.name) || error.message === notConnected || isPassing(error.cause);
 }
 
 /** Whether a retry cannot help. kafkajs wraps errors after its own retries, so look at the cause. */
