@@ -8,7 +8,7 @@ import { createRelay } from "../../../src/relay.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { inboxDatabase } from "../../support/postgres.ts";
-import { until } from "../../support/wait.ts";
+import { gate, until } from "../../support/wait.ts";
 import { message, testInbox } from "../support.ts";
 
 for (const [others, runs] of [
@@ -50,15 +50,17 @@ for (const [name, open] of [
     await Promise.all([warmUp("select pg_sleep(0.2)"), warmUp("select pg_sleep(0.2)")]);
     const store = postgres(pool, { schema, connectTimeoutMs: 300 });
     const inbox = createInbox({ consumer: "accounting", store, logger });
-    const worker = inbox.work(() => undefined, { workerLeaseMs: 3_000 });
+    await inbox.accept([message("first")]);
+    const hasStarted = gate();
+    const worker = inbox.work(() => hasStarted.open(), { workerLeaseMs: 3_000 });
     const relay = createRelay({ store, logger, destinations: { mail: () => undefined } });
-    void relay.start();
     onTestEnd(t, async () => {
       await Promise.all([worker.stop(), relay.stop()]);
       await pool.end();
     });
     const leases = `select coalesce(bool_and(lease_until > now()), false) as alive from worker where queue = 'accounting'`;
-    await until(async () => (await observer.query<{ alive: boolean }>(leases)).rows[0]!.alive);
+    // A start fails if it gets no connection, so the pool must fill later.
+    await Promise.all([hasStarted.opened, relay.start()]);
     const slow = ["a", "b"].map((id) => inbox.process(message(id, { key: id }), () => sleep(9_000)));
     await sleep(8_000);
     const { alive } = (await observer.query<{ alive: boolean }>(leases)).rows[0]!;
