@@ -17,15 +17,16 @@ const outcomesOf = async ({ store }: TestOutbox, ids: readonly string[]): Promis
   return (await effectResults(store, names)).map(({ outcome }) => outcome);
 };
 
+const haveLifetimesEnded = async ({ pool }: TestOutbox): Promise<boolean> =>
+  (await pool.query("select from waiting where expires_at > clock_timestamp()")).rowCount === 0;
+
 test("an effect whose lifetime ends in the relay's hand is not sent", async (t) => {
   const place = await testOutbox(t);
   const seen: string[] = [];
-  const isOver = async (): Promise<boolean> =>
-    (await place.pool.query("select from waiting where expires_at > clock_timestamp()")).rowCount === 0;
   await startRelay(t, place, {
     there: async ({ id }: Effect) => {
       seen.push(id);
-      await until(isOver);
+      await until(() => haveLifetimesEnded(place));
     },
   });
   await place.commit((client) =>
@@ -44,13 +45,11 @@ test("an effect whose lifetime ends in the relay's hand does not hold up its key
   const { rows } = await place.pool.query<{ key: string }>(
     "select n::text as key from generate_series(1, 2000) n where slot_of(n::text, null) = slot_of('k', null) limit 1",
   );
-  const isOver = async (): Promise<boolean> =>
-    (await place.pool.query("select from waiting where expires_at > clock_timestamp()")).rowCount === 0;
   const seen: string[] = [];
   const hang = gate();
   async function deliver({ id }: Effect): Promise<Answer> {
     seen.push(id);
-    await (id === "neighbour" ? hang.opened : until(isOver));
+    await (id === "neighbour" ? hang.opened : until(() => haveLifetimesEnded(place)));
     return sent();
   }
   await startRelay(t, place, { there: { deliver, timeoutMs: hourMs } });
