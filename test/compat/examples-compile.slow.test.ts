@@ -8,7 +8,7 @@ const notInstalled =
 
 test("the examples in the documents of all releases compile under strict", () => {
   const examples = releasedExamples();
-  assert.equal(examples.length, 368);
+  assert.equal(examples.length, 373);
   const errors = errorsOfEach(examples.map(({ program }) => program));
   const unexpected = examples.flatMap(({ name, untyped }, i) =>
     errors[i]!.filter((text) => !notInstalled.test(text) && !untyped?.test(text)).map(

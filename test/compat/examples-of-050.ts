@@ -129,6 +129,27 @@ defineConsumer({ name: "shop", pool,`,
   "pubsub 1": wholeRoute,
 };
 
+/** The same for 0.11.0. */
+export const settingsOf0110: Readonly<Record<string, Setting>> = {
+  ...settingsOf0100,
+  "existing-application 4": {
+    before: `import { defineConsumer, sent } from "transactional-inbox";
+declare const queue: { add(name: string | undefined, data: unknown, options: { jobId: string }): Promise<void> };
+defineConsumer({ name: "billing", pool,`,
+    after: "});",
+  },
+  "existing-application 5": settingsOf0100["existing-application 4"]!,
+  "existing-application 6": {
+    before: `import { afterCommit } from "transactional-inbox/joined";
+declare const events: import("node:events").EventEmitter, invoice: object;`,
+  },
+  "existing-application 7": {
+    before: `import { AsyncResource } from "node:async_hooks";
+declare const queue: { add(job: () => Promise<void>): Promise<void> };
+declare const addCredits: (invoice: object) => Promise<void>, invoice: object;`,
+  },
+};
+
 /** Each has lines for two places of a program. */
 export const notPrograms: readonly string[] = releasesFrom("02e4e385")
   .flatMap((commit) => [1, 2, 3, 4, 5, 6].map((i) => `${commit} drivers ${i}`))

@@ -11,6 +11,7 @@ import {
   settingsOf070,
   settingsOf090,
   settingsOf0100,
+  settingsOf0110,
 } from "./examples-of-050.ts";
 
 /** A block as a program. It exports its variables as `declared`. */
@@ -333,6 +334,7 @@ const settingsOfModules: Partial<Record<Released, Readonly<Record<string, Settin
   e3030e72: settingsOf070,
   c9d4734a: settingsOf090,
   a60baeff: settingsOf0100,
+  d66cb5af: settingsOf0110,
 };
 
 function examplesOf(commit: Released): readonly Example[] {

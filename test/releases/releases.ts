@@ -28,6 +28,7 @@ export const rollingReleases = [
   { commit: "c6d1c702", version: "0.8.0", schemaVersion: 38, afterDump: "2027-01-01T22:34:00Z" },
   { commit: "c9d4734a", version: "0.9.0", schemaVersion: 40, afterDump: "2027-01-02T20:33:39Z" },
   { commit: "a60baeff", version: "0.10.0", schemaVersion: 44, afterDump: "2027-01-04T03:23:18Z" },
+  { commit: "d66cb5af", version: "0.11.0", schemaVersion: 46, afterDump: "2027-01-04T21:48:36Z" },
 ] as const satisfies readonly ReleaseRow[];
 
 /** All releases, oldest first. */

@@ -19,7 +19,7 @@ export const sinceA60baeff: Readonly<Record<string, (shop: Shop) => Promise<void
     await using open = openCourier(shop);
     const { admin, arrived } = open;
     const tracking = { destination: "tracking" };
-    const decision = (await admin.decisions(1_000)).find(({ kind }) => kind === "resend");
+    const decision = (await admin.decisions(1_000)).findLast(({ kind }) => kind === "resend");
     assert.deepEqual(
       [decision?.by, decision?.why, decision?.subject["queued"]],
       ["ann", "lost in their restore", 2],

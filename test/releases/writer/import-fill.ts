@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { basename, join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
@@ -31,7 +31,8 @@ const sourceFrom = (folder: string): Plugin => ({
 
 /** Builds fill-database.ts with the source of a release in place of today's, and loads it. */
 export async function importFill(commit: Released): Promise<typeof fill> {
-  const folder = releasedPackage(commit);
+  // A stack names the real path, and .cache may be a link.
+  const folder = realpathSync(releasedPackage(commit));
   const outfile = join(folder, "fill-database.mjs");
   const entryPoints = [join(import.meta.dirname, "fill-database.ts")];
   await build({ ...forNode, entryPoints, outfile, plugins: [sourceFrom(folder)], logLevel: "silent" });
