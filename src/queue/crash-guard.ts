@@ -10,6 +10,7 @@ import {
   type HealthNote,
   type InTransaction,
 } from "../store/workers/heartbeat.ts";
+import { noteRunning } from "../store/workers/running.ts";
 import {
   clearSuspects,
   findSuspects,
@@ -17,6 +18,7 @@ import {
   type SuspectHistories,
 } from "../store/workers/suspects.ts";
 import { createGate } from "./gate.ts";
+import { RunningNotes } from "./running-notes.ts";
 
 export type Aside = <T>(wait: () => Promise<T>) => Promise<T>;
 
@@ -80,6 +82,8 @@ export class CrashGuard {
   readonly workerId = randomUUID();
   /** Everything that this process runs goes through here, so that suspects can run while nothing else runs. */
   readonly gate = createGate();
+  /** Finds suspects before any lease has run out. */
+  readonly notes: RunningNotes;
   readonly #parts: CrashGuardParts;
   #decisions: ReturnType<typeof decisionFinisher>;
   #death: Death | undefined;
@@ -94,6 +98,11 @@ export class CrashGuard {
   constructor(parts: CrashGuardParts) {
     this.#parts = parts;
     this.#decisions = decisionFinisher(parts.store, parts.onError);
+    const own = { workerId: this.workerId, queue: parts.queue };
+    this.notes = new RunningNotes(
+      (digests, asked) => noteRunning(parts.store, { ...own, digests }, asked),
+      parts.onError,
+    );
   }
 
   /** Whether another process of the queue died in the last week. Its messages may take hours to return, or wait for a daily schedule. */
@@ -152,7 +161,8 @@ export class CrashGuard {
     await this.#beating;
     await this.#decisions.stop();
     this.#decisions = decisionFinisher(this.#parts.store, this.#parts.onError);
-    await closeWorker(this.#parts.store, this.workerId).catch(this.#parts.onError);
+    const closed = closeWorker(this.#parts.store, this.workerId).catch(this.#parts.onError);
+    await Promise.all([closed, this.notes.tidy()]);
   }
 
   #beatNext(): Promise<void> {
@@ -182,6 +192,7 @@ export class CrashGuard {
     this.#death = deathAt(diedAt, now);
     this.#deathWithSuspects = deathAt(diedWithSuspectsAt, now);
     if (hasDecisions) this.#decisions.run();
+    void this.notes.tidy();
   }
 
   async #runMarked<Suspect extends Identified>(

@@ -1,8 +1,9 @@
 import type { CrashGuard, SuspectHandling } from "../../queue/crash-guard.ts";
 import type { Gate } from "../../queue/gate.ts";
+import type { Objection } from "../../queue/running-notes.ts";
 import { settleKnown } from "../claim/settle-known.ts";
 import { workLane } from "../attempt/work-lane.ts";
-import { busy, failUncounted } from "../failure/not-at-fault.ts";
+import { failUncounted, runningElsewhere } from "../failure/not-at-fault.ts";
 import { quarantineItem } from "../failure/quarantine-item.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -34,13 +35,26 @@ export function atGates(ofRoute: Gate, ofProcess: Gate | undefined): Pick<LaneCo
  * runs, so that a message that ends its process is found.
  */
 export const workGuarded = (guard: CrashGuard, context: LaneContext, taken: Taken): Promise<Batch | void> =>
-  taken.batch.some((item) => needsCare(guard, item))
+  taken.batch.some((item) => item.redelivered || needsCare(guard, item))
     ? workWithCare(guard, context, taken)
     : guard.gate.together(() => unlessPaused(context, taken));
 
 /** A pause may have begun during the wait at the gate. The messages then go back to the lanes. */
 const unlessPaused = (context: LaneContext, { batch, lane }: Taken): Promise<Batch> =>
   context.pause.isOn ? Promise.resolve(batch) : workLane(context, batch, lane);
+
+/** Runs a batch beside other work, unless the notes of other workers speak against it. */
+function besideOthers(guard: CrashGuard, context: LaneContext, taken: Taken): Promise<Batch | Objection> {
+  const { batch } = taken;
+  const work = (): Promise<Batch> => unlessPaused(context, taken);
+  // A stored message needs no note, because it returns only when the lease of its slot has run out.
+  const digests = batch
+    .filter((one) => one.redelivered && one.pending === undefined)
+    .map((one) => one.digest);
+  const noted = (): Promise<Batch | Objection> =>
+    digests.length > 0 ? guard.notes.run(digests, work) : work();
+  return batch.some((item) => needsCare(guard, item)) ? guard.runTogether(noted) : guard.gate.together(noted);
+}
 
 interface Taken {
   readonly batch: Batch;
@@ -53,9 +67,12 @@ async function workWithCare(guard: CrashGuard, context: LaneContext, taken: Take
   const { batch, ofRoute } = taken;
   const { gate } = guard;
   const fromQueue = batch[0]?.pending !== undefined;
-  while (!batch.some((item) => runsInGroup(guard, item))) {
+  let objection: Objection | undefined;
+  while (objection === undefined && !batch.some((item) => runsInGroup(guard, item))) {
     try {
-      return await guard.runTogether(() => unlessPaused(context, taken));
+      const left = await besideOthers(guard, context, taken);
+      if (typeof left !== "string") return left;
+      objection = left;
     } catch (error) {
       if (!(await context.waitForStore(error))) return failUncounted(context, batch, error);
     }
@@ -68,6 +85,7 @@ async function workWithCare(guard: CrashGuard, context: LaneContext, taken: Take
     // A message whose key is blocked is not even quarantined before its turn.
     suspects = context.failures.ready(suspects);
     if (suspects.length === 0) return;
+    if (objection === "undecided") return suspects.forEach((item) => runningElsewhere(context, item));
     try {
       const paused: Item[] = [];
       suspects = await guard.run(suspects, handlingOf(context, ofRoute, paused));
@@ -104,7 +122,7 @@ function handlingOf(context: LaneContext, ofRoute: Gate, paused: Item[]): Suspec
     crashed: (item, error, attempts) => quarantineItem(context, item, { code: "crashed", error, attempts }),
     busy(item) {
       item.conflicts++;
-      busy(context, item);
+      runningElsewhere(context, item);
     },
   };
 }

@@ -6,6 +6,7 @@ import { settle } from "../settle.ts";
 import type { Stash } from "./stash.ts";
 import { leave, orderAfter, withoutBlocked } from "./blocked-keys.ts";
 import type { FailurePolicy, TryLater } from "./failure-policy.ts";
+import { RunningElsewhereError } from "./not-at-fault.ts";
 import { noteBusy } from "./note-busy.ts";
 import { putOff } from "./put-off.ts";
 import { quarantineDoubtful } from "./quarantine-doubtful.ts";
@@ -43,6 +44,9 @@ export const keepMessages = (keeper: Keeper): FailurePolicy => ({
     if (answer.outcome === "busy") void noteBusy(context, item, answer.error);
     const key = item.order;
     if (item.pending !== undefined) leave(context, item);
+    // A redelivery for each look at the lease would use up the broker's limit, so it waits in memory, even without a key.
+    else if (answer.error instanceof RunningElsewhereError)
+      keeper.stash.add(item, key ?? item.digest, answer.retryAfterMs);
     else if (key !== undefined && mayNotBeOvertaken(context, item, answer))
       keeper.stash.add(item, key, answer.retryAfterMs);
     else settle(context, item, answer);

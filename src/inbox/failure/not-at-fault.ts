@@ -22,6 +22,21 @@ export function busy(context: LaneContext, item: Item, cause?: unknown): void {
   tryLater(context, item, new InboxError("busy", text, { cause }));
 }
 
+/** Another process was running the message, and only the end of its lease will tell whether it has died. */
+export class RunningElsewhereError extends InboxError {
+  constructor() {
+    super("busy", "Another process is running this message, or has just died with it.");
+  }
+}
+
+const leaseCheckMs = 1_000;
+
+/** For a message that must wait until another process has finished it, or counts as dead. */
+export function runningElsewhere(context: LaneContext, item: Item): void {
+  const answer = { outcome: "busy", settle: "retry", retryAfterMs: leaseCheckMs } as const;
+  context.failures.postpone(context, item, { ...answer, error: new RunningElsewhereError() });
+}
+
 /** For a message that has waited too long for another handler of its key. Returns what to try next: nothing. */
 export function keyHeld(context: LaneContext, item: Item, error: KeyHeld = new KeyHeld()): readonly Batch[] {
   tryLater(context, item, error);

@@ -792,6 +792,8 @@ create table inbox.worker (
   failures integer,
   -- The routes that make it failing. Null: the lower-level calls, or a release before 0.7.0.
   failing_routes text[],
+  -- Redelivered messages that the process is running, beside others. Committed before they run. Null: none yet, or a release before 0.12.0.
+  running uuid[],
   constraint worker_pkey PRIMARY KEY (id, queue, source)
 );
 CREATE INDEX worker_open ON inbox.worker USING btree (queue, lease_until) WHERE (closed_at IS NULL);

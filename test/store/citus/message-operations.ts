@@ -33,6 +33,7 @@ import { openSlots, renew } from "../../../src/store/queue/slots.ts";
 import { take } from "../../../src/store/queue/take.ts";
 import { putOffMessage } from "../../../src/store/queue/put-off.ts";
 import { quarantineMessage } from "../../../src/store/quarantine/quarantine-message.ts";
+import { noteRunning } from "../../../src/store/workers/running.ts";
 import { clearSuspects, findSuspects, markSuspects } from "../../../src/store/workers/suspects.ts";
 import { openDestination, takeEffects, startRelay } from "../../relay/support.ts";
 import { keepLog } from "../../support/log.ts";
@@ -367,6 +368,7 @@ export const messageOperations: Operations = {
     await markSuspects(store, mark);
     const others = await findSuspects(store, mark.workerId, mark.digests);
     await clearSuspects(store, mark.workerId, mark.digests);
+    await noteRunning(store, mark, mark.digests);
     return others.size;
   },
 };

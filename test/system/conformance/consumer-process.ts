@@ -94,7 +94,7 @@ export async function startConsumer(
   let ready = false;
   let gone = false;
   let report: Report | undefined;
-  let ending = plan.die !== undefined || plan.stopAfterAcks !== undefined;
+  let ending = plan.die !== undefined || plan.stopAfterAcks !== undefined || plan.fatalId !== undefined;
   const waiting = new Set<() => void>();
   child.on("message", (told: Told) => {
     if ("ready" in told) ready = true;

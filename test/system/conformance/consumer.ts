@@ -52,6 +52,7 @@ export async function consume(makeSource: MakeSource): Promise<void> {
     const { fails, takesMs } = contentOf(message);
     const id = idOf(message);
     handled++;
+    if (id === plan.fatalId) process.kill(process.pid, "SIGKILL");
     reached("handler");
     await pause("handler");
     const ms = takesMs ?? plan.handlerMs ?? 0;
@@ -78,7 +79,7 @@ export async function consume(makeSource: MakeSource): Promise<void> {
       maxBatch: plan.inbox?.maxBatch ?? 20,
       retry: { delayMs: 20, maxAttempts: plan.inbox?.maxAttempts ?? 3 },
       // Processes are killed here as often as it takes; that no message is to blame is for other tests.
-      maxCrashes: 1_000,
+      maxCrashes: plan.fatalId === undefined ? 1_000 : undefined,
       protect: made.protect,
       ...transactionsOf(plan.form),
     },

@@ -30,6 +30,8 @@ export interface Plan {
   readonly handlerMs?: number | undefined;
   /** Dies at the point, by SIGKILL, once it has handled so many messages. */
   readonly die?: { readonly at: Point; readonly after: number } | undefined;
+  /** The id of a message whose handler kills the process. With it, `maxCrashes` has its default. */
+  readonly fatalId?: string | undefined;
   /** Sends itself SIGTERM once it has acknowledged so many deliveries. */
   readonly stopAfterAcks?: number | undefined;
   /** Pauses, once each, when it has handled so many messages. */

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { ignore } from "../../../src/errors.ts";
+import { until } from "../../support/wait.ts";
 import { crashTest, type Consumer, type CrashTest } from "./support.ts";
-import { nobodySeemsAlive } from "./workers.ts";
+import { effectsByKey, nobodySeemsAlive } from "./workers.ts";
 
 const leaseMs = 300;
 
@@ -127,6 +129,83 @@ describe("a message that kills its process", { concurrency: 2 }, () => {
     await until("not exists (select from worker where suspects <> '{}')");
   });
 });
+
+describe("with a supervisor that restarts at once", { concurrency: 2 }, () => {
+  /** No lease runs out unless the test ends it. */
+  const run = { workerLeaseMs: 3_600_000 };
+  const isWaiting = "exists (select from attempt where code = 'busy')";
+
+  for (const [form, key] of [
+    ["tx", undefined],
+    ["statements", "a key"],
+  ] as const) {
+    test(`a poison message with ${key ?? "no key"} reaches quarantine, and only a death uses one of its deliveries (${form})`, async (t) => {
+      const test = await crashTest(t);
+      const { broker, pool } = test;
+      const good = Array.from({ length: 30 }, (_, i) => ({ id: `m${i}`, amount: 1 }));
+      test.publish([
+        ...good.slice(0, 15),
+        { id: "poison", amount: 1, ...(key && { key }) },
+        ...good.slice(15),
+      ]);
+      let [deaths, returned] = [0, 0];
+      for (let isDrained = false; !isDrained && deaths <= 8;) {
+        const consumer = test.start({ form, poison: { id: "poison", by: "SIGKILL" }, run });
+        consumer.child.on("message", ({ settled = [] }: { settled?: { ack: boolean }[] }) => {
+          returned += settled.filter(({ ack }) => !ack).length;
+        });
+        let isDead = false;
+        void consumer.killed().then(() => (isDead = true), ignore);
+        await until(async () => {
+          // The time of a lease passes only while the process waits for that.
+          const { rows } = await pool.query(`delete from attempt where code = 'busy' returning 1`);
+          if (rows.length > 0) await endEarlierLeases(test);
+          const { ready, inHand } = broker.counts();
+          return (isDrained = ready + inHand === 0) || isDead;
+        });
+        if (!isDrained) deaths++;
+      }
+      assert.ok(deaths <= 7, `${deaths} deaths`);
+      assert.deepEqual(await test.quarantined(), ["poison: crashed, 3, 1"]);
+      assert.deepEqual(await test.effects(), Object.fromEntries(good.map(({ id }) => [id, 1])));
+      assert.equal(returned, 0);
+    });
+  }
+
+  test("two kills delay no message", async (t) => {
+    const { publish, start, broker, effects, attempts } = await crashTest(t);
+    publish([{ id: "m1", amount: 1 }]);
+    for (let kills = 0; kills < 2; kills++)
+      await start({ run, die: { at: "handler", by: "SIGKILL" } }).killed();
+    start({ run });
+    await broker.drained();
+    assert.deepEqual([await effects(), await attempts()], [{ m1: 1 }, {}]);
+  });
+
+  test("after three kills, a good message waits for the leases with its key, other keys go on, and all are applied in order", async (t) => {
+    const test = await crashTest(t);
+    const { publish, start, broker, until } = test;
+    const bodies = ["first", "second", "third"].map((id) => ({ id, key: "held", amount: 1 }));
+    publish(bodies);
+    for (let kills = 0; kills < 3; kills++)
+      await start({ run, die: { at: "handler", by: "SIGKILL" } }).killed();
+    start({ run });
+    publish([{ id: "other", key: "free", amount: 1 }], { redelivered: true });
+    await until(`${isWaiting} and exists (select from applied)`);
+    assert.deepEqual(await test.effects(), { other: 1 });
+    await endEarlierLeases(test);
+    await broker.drained();
+    assert.deepEqual((await effectsByKey(test, bodies))["held"], ["first", "second", "third"]);
+    assert.deepEqual(await test.quarantined(), []);
+  });
+});
+
+/** Lets the leases of all processes but the newest run out. */
+const endEarlierLeases = ({ pool }: CrashTest): Promise<unknown> =>
+  pool.query(
+    `update worker set lease_until = least(lease_until, now())
+      where source = '' and started_at < (select max(started_at) from worker where source = '')`,
+  );
 
 test("nothing is written for a message while nothing crashes: 1,000 messages leave the table worker as 10 do", async (t) => {
   const { publish, start, broker, pool, effects } = await crashTest(t);

@@ -1,4 +1,12 @@
-import type { Step } from "../step.ts";
+import { step, type Step } from "../step.ts";
 
 /** The changes of tables, indexes and views since the last release, in their order. Make each with `step`. */
-export const tableSteps = (): readonly Step[] => [];
+export const tableSteps = (): readonly Step[] => [
+  step(
+    "worker-running",
+    ["worker"],
+    `alter table inbox.worker add column running uuid[];
+comment on column inbox.worker.running is
+  'Redelivered messages that the process is running, beside others. Committed before they run. Null: none yet, or a release before 0.12.0.';`,
+  ),
+];
