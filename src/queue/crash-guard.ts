@@ -70,7 +70,7 @@ export interface CrashGuardParts {
 }
 
 /**
- * Finds the message or effect that ends its process. While nothing dies, this costs one heartbeat every few seconds.
+ * Finds the message or effect that ends its process. While nothing dies or is redelivered, this costs one heartbeat every few seconds.
  *
  * Most processes die for another reason, such as a deployment. So after a death, the messages that the dead process had in hand
  * run as fast as others, and the next heartbeat says that such messages are running. If a process dies with them as well, they

@@ -207,7 +207,7 @@ const endEarlierLeases = ({ pool }: CrashTest): Promise<unknown> =>
       where source = '' and started_at < (select max(started_at) from worker where source = '')`,
   );
 
-test("nothing is written for a message while nothing crashes: 1,000 messages leave the table worker as 10 do", async (t) => {
+test("no mark is written while nothing crashes: 1,000 messages change the lease and the marks of a worker as often as 10 do", async (t) => {
   const { publish, start, broker, pool, effects } = await crashTest(t);
   await pool.query(`
     create sequence touched;
