@@ -48,8 +48,10 @@ async function supervise({ start, consumers, pool }: Stage, replicas: number): P
   const deaths = (): number => consumers.filter(({ gone }) => gone).length;
   while (deaths() <= mostDeaths) {
     while (consumers.length - deaths() < replicas) await start(plan);
-    const { rows } = await pool.query("select exists (select from quarantine) as found, pg_sleep(0.1)");
-    if (rows[0].found === true) break;
+    const { rows } = await pool.query<{ found: boolean }>(
+      "select exists (select from quarantine) as found, pg_sleep(0.1)",
+    );
+    if (rows[0]!.found) break;
   }
   return deaths();
 }
