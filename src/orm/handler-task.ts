@@ -23,17 +23,36 @@ export interface HandlerRun {
   detach<T>(work: () => T): T;
 }
 
+/**
+ * What happens to the nested transaction of a task. Its callback is running between `enter` and `leave`. `undo` is a rollback that the
+ * client sends. `fail` is an error that reaches the caller, even if that rollback was refused or went to another savepoint.
+ */
+type Event = "begin" | "enter" | "leave" | "undo" | "end" | "fail";
+
+type State = "idle" | "open" | "in-callback" | "ended-by-hand" | "rolling-back" | "rolled-back";
+
+/** An event that a state does not list changes nothing. */
+const transitions: Record<State, Partial<Record<Event, State>>> = {
+  // The task has no transaction yet, or its transaction has ended without a rollback.
+  idle: { begin: "open", undo: "rolled-back" },
+  // The client is beginning or ending the transaction.
+  open: { enter: "in-callback", undo: "rolling-back", end: "idle", fail: "rolled-back" },
+  // A rollback by hand counts only at `leave`, because the callback may go on writing. See `rolledBackAt`.
+  "in-callback": { leave: "open", end: "ended-by-hand", fail: "rolled-back" },
+  // The callback has committed or rolled back by itself, and is still running.
+  "ended-by-hand": { begin: "in-callback", leave: "idle" },
+  // From here on, all work of the task is undone, also the work of branches that go on.
+  "rolling-back": { end: "rolled-back", fail: "rolled-back" },
+  "rolled-back": {},
+};
+
 /** A handler's own code, or one of its nested transactions with all that this calls. Several tasks of a handler may run at the same time. */
-export interface Task {
+export class Task {
   readonly run: HandlerRun;
-  readonly parent?: Task;
-  /** Whether it is a nested transaction that has not ended. */
-  isOpen?: boolean;
+  readonly parent: Task | undefined;
+  #state: State;
   /** The name of the savepoint that is its transaction. */
   savepoint?: string;
-  isInCallback?: boolean;
-  /** Whether its transaction has failed. All its work is then undone, also the work of branches that go on. */
-  isRolledBack?: boolean;
   /** The tick at which its code rolled back by hand. The rest of its callback belongs to the transaction around it. */
   rolledBackAt?: number | undefined;
   /** For a transaction without a callback: the task that uses its object. */
@@ -46,6 +65,37 @@ export interface Task {
   prismaTransaction?: object | undefined;
   /** Resolves when the last transaction that a joined client has asked for inside it has ended. */
   lastChild?: Promise<void>;
+
+  constructor(run: HandlerRun, parent?: Task, state: State = "idle") {
+    this.run = run;
+    this.parent = parent;
+    this.#state = state;
+  }
+
+  /** Moves to the next state. Nothing else changes the state. */
+  on(event: Event): void {
+    // A failure undoes nothing if the transaction never got its savepoint, or has already rolled back by hand.
+    const isOnlyEnd = event === "fail" && (this.savepoint === undefined || this.rolledBackAt !== undefined);
+    this.#state = transitions[this.#state][isOnlyEnd ? "end" : event] ?? this.#state;
+    if (event === "leave" && this.rolledBackAt !== undefined) this.on("undo");
+  }
+
+  get isOpen(): boolean {
+    return this.#state === "open" || this.#state === "in-callback" || this.#state === "rolling-back";
+  }
+
+  get isInCallback(): boolean {
+    return this.#state === "in-callback" || this.#state === "ended-by-hand";
+  }
+
+  get isRolledBack(): boolean {
+    return this.#state === "rolling-back" || this.#state === "rolled-back";
+  }
+
+  /** A consumer of 0.11.0 reports a rollback in this way, if the joined client comes from this copy. */
+  set isRolledBack(_: true) {
+    this.on("undo");
+  }
 }
 
 /** Returns the task that the current call belongs to. Its handler may have ended. */
@@ -58,16 +108,17 @@ export const isInHandler = (): boolean => (currentTask()?.run.state ?? "committe
 /** Runs work, and whatever that calls or awaits, as part of a task. */
 export const inTask = <T>(task: Task, work: () => T): T => tasks.storage.run(task, work);
 
+/** Returns the innermost task for which a condition holds, from `task` outwards. */
+export const closest = (task: Task | undefined, holds: (task: Task) => boolean): Task | undefined =>
+  task === undefined || holds(task) ? task : closest(task.parent, holds);
+
 /** Whether `task` is `outer`, or lies inside it. */
 export const isWithin = (task: Task | undefined, outer: Task): boolean =>
-  task !== undefined && (task === outer || isWithin(task.parent, outer));
+  closest(task, (one) => one === outer) !== undefined;
 
 /** Whether a nested transaction has undone the work of this task, or has outlived its handler and can no longer commit. */
 export const isUndone = (task: Task | undefined): boolean =>
-  task !== undefined &&
-  (task.isRolledBack === true ||
-    (task.isOpen === true && task.run.state !== "running") ||
-    isUndone(task.parent));
+  closest(task, (one) => one.isRolledBack || (one.isOpen && one.run.state !== "running")) !== undefined;
 
 /** The error for work of a task that is undone. */
 export const undoneError = (): InboxError =>

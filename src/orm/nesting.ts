@@ -1,7 +1,6 @@
 // All nested transactions of a handler use one connection. Each gets its own task, so that the inbox knows whose writes a rollback undoes.
-import { ignore } from "../errors.ts";
 import { isThenable } from "../util/is-thenable.ts";
-import { currentTask, inTask, isUndone, undoneError, type Task } from "./handler-task.ts";
+import { currentTask, inTask, isUndone, Task, undoneError } from "./handler-task.ts";
 import { replaceMethod } from "./replace-method.ts";
 
 /** The methods with which ORMs run a callback in a nested transaction. */
@@ -21,12 +20,14 @@ export interface Nesting {
 
 type Work = (db: object, ...rest: readonly unknown[]) => unknown;
 
+const telling = (task: Task, event: "leave" | "end" | "fail") => (): void => task.on(event);
+
 /** Calls a method that opens a nested transaction around a callback, which is one of `args`. */
 export function callNesting(call: (args: unknown[]) => unknown, args: unknown[], nesting: Nesting): unknown {
   const at = args.findIndex((arg) => typeof arg === "function");
   const parent = currentTask();
   if (at < 0 || parent?.run.state !== "running") return call(args);
-  const task: Task = { run: parent.run, parent, isOpen: true };
+  const task = new Task(parent.run, parent, "open");
   const work: Work = (db, ...rest) =>
     inCallback(task, () => (args[at] as Work)(nesting.inner?.(db, task) ?? db, ...rest));
   const begin = (): unknown =>
@@ -35,19 +36,9 @@ export function callNesting(call: (args: unknown[]) => unknown, args: unknown[],
   const waits = sibling?.task.isOpen === true && nesting.collidesWith?.(sibling.task) === true;
   const result = waits ? sibling.ended.then(begin) : begin();
   if (!isThenable(result)) return result;
-  const settled = result.then(
-    (value) => ((task.isOpen = false), value),
-    (error: unknown) => {
-      // Its rollback may have been refused, or may have gone to another savepoint.
-      if (task.isOpen && task.savepoint !== undefined && task.rolledBackAt === undefined)
-        task.isRolledBack = true;
-      task.isOpen = false;
-      throw error;
-    },
-  );
-  parent.lastNested = { task, ended: settled.then(ignore, ignore) };
+  parent.lastNested = { task, ended: result.then(telling(task, "end"), telling(task, "fail")) };
   // Knex's result has methods of its own. A new promise still rejects unhandled if the caller has no `catch`.
-  return result instanceof Promise ? settled.then() : result;
+  return result instanceof Promise ? result.then() : result;
 }
 
 /** Notes for how long a callback runs. One of Knex may return nothing, and end its transaction later by hand. */
@@ -55,12 +46,8 @@ function inCallback(task: Task, callback: () => unknown): unknown {
   const returned = callback();
   // A subclass may be a lazy query, which `then` would send.
   const isPending = returned instanceof Promise && returned.constructor === Promise;
-  const leave = (): void => {
-    task.isInCallback = false;
-    if (task.rolledBackAt !== undefined) task.isRolledBack = true;
-  };
-  task.isInCallback = isPending || returned === undefined;
-  if (isPending) returned.then(leave, leave);
+  if (isPending || returned === undefined) task.on("enter");
+  if (isPending) returned.then(telling(task, "leave"), telling(task, "leave"));
   return returned;
 }
 

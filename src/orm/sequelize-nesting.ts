@@ -1,6 +1,6 @@
 import { ignore } from "../errors.ts";
 import { callingHandler } from "./handler-scope.ts";
-import { asPartOf, currentTask, inTask, type Task } from "./handler-task.ts";
+import { asPartOf, currentTask, inTask, Task } from "./handler-task.ts";
 import { callNesting } from "./nesting.ts";
 import { replaceMethod } from "./replace-method.ts";
 
@@ -49,8 +49,7 @@ async function byHand(
 ): Promise<Transaction> {
   // `findOrCreate` never ends its savepoint, so its writes belong to the transaction around it.
   if (where !== undefined) return Object.assign(await begin(), { [taskOf]: outer?.[taskOf] });
-  const parent = currentTask()!;
-  const task: Task = { run: parent.run, parent, isOpen: true, isInCallback: true };
+  const task = new Task(currentTask()!.run, currentTask(), "in-callback");
   const transaction = Object.assign(await inTask(task, begin), { [taskOf]: task });
   replaceMethod(transaction, "rollback", (call, args) => asPartOf(task, () => call(args)));
   return closedByCommit(transaction, task);
@@ -58,7 +57,7 @@ async function byHand(
 
 /** The commit of a nested transaction sends no statement, and a hook may throw after it. */
 function closedByCommit(transaction: Transaction, task: Task): Transaction {
-  replaceMethod(transaction, "commit", (call, args) => ((task.isOpen = false), call(args)));
+  replaceMethod(transaction, "commit", (call, args) => (task.on("end"), call(args)));
   return transaction;
 }
 

@@ -1,4 +1,4 @@
-import { currentTask, inTask } from "./handler-task.ts";
+import { currentTask, inTask, Task } from "./handler-task.ts";
 import { followNesting, type Nesting } from "./nesting.ts";
 import {
   callBefore,
@@ -40,14 +40,12 @@ interface DataSource {
 }
 
 /** TypeORM names a savepoint by a depth that it counts only after the answer. */
-const nesting: Nesting = { collidesWith: (sibling) => sibling.isInCallback !== true };
+const nesting: Nesting = { collidesWith: (sibling) => !sibling.isInCallback };
 
 /** What a subscriber writes after a rollback belongs to the transaction around it. */
 function afterRollback(call: (args: unknown[]) => unknown, args: unknown[]): unknown {
   const task = args[0] === "AfterTransactionRollback" ? currentTask() : undefined;
-  return task?.isRolledBack === true
-    ? inTask({ run: task.run, parent: task.parent! }, () => call(args))
-    : call(args);
+  return task?.isRolledBack === true ? inTask(new Task(task.run, task.parent), () => call(args)) : call(args);
 }
 
 /** TypeORM: `dataSource.transaction((manager) => …)`. */

@@ -1,5 +1,5 @@
 import { InboxError } from "../../errors.ts";
-import type { HandlerRun } from "../../orm/handler-task.ts";
+import { Task, type HandlerRun } from "../../orm/handler-task.ts";
 import { detach } from "../handlers/running-handler.ts";
 
 const refusal =
@@ -13,6 +13,7 @@ export class CallersRun implements HandlerRun {
   openTransactions = 0;
   /** Set if a call was refused. The work may have caught that. */
   fault: InboxError | undefined;
+  readonly task: Task = new Task(this);
   readonly ormTransaction: undefined;
   readonly tx: HandlerRun["tx"] = { query: () => Promise.reject(this.refuse()) };
   readonly detach: HandlerRun["detach"] = detach;

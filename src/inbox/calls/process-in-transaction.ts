@@ -76,7 +76,7 @@ export async function processInTransaction<Result>(
     let value: Result | undefined;
     let statements: readonly BuiltStatement[] | undefined;
     try {
-      value = (await watch.run(() => callAsTask({ run }, watch.follows, () => work(message)))) as Result;
+      value = (await watch.run(() => callAsTask(run.task, watch.follows, () => work(message)))) as Result;
       if (rollsBack(value)) throw new InboxError("invalid-handler", cannotPutOff);
       statements = statementsOf(hasPromises(value) ? await Promise.all(value) : value);
     } finally {

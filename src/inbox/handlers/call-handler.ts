@@ -75,7 +75,7 @@ export async function callHandler<Subject>(
   if (way.shared && item !== undefined) watch.onCall = (answer) => void giveWayTo(answer, watch, interrupt);
   const own = new RunningHandler(surroundings, sealed, afterCommit);
   const isFollowed = watch.follows || orm !== undefined;
-  const run = (db: unknown): unknown => watch.run(() => callAsTask(own, isFollowed, () => runWith(db)));
+  const run = (db: unknown): unknown => watch.run(() => callAsTask(own.task, isFollowed, () => runWith(db)));
   const runWith = (db: unknown): unknown => {
     // For many handlers, one signal is cheaper than a getter each.
     const given =
@@ -107,7 +107,7 @@ export async function callHandler<Subject>(
     }
     if (orm?.flush !== undefined) {
       // In the handler's task, so that the message fails if a rollback undoes these writes.
-      const flush = (given: object): unknown => callAsTask(own, true, () => orm.flush!(given));
+      const flush = (given: object): unknown => callAsTask(own.task, true, () => orm.flush!(given));
       await interrupt.race(orm.call(sealed, db!, flush) as Promise<void>);
     }
   } catch (thrown) {

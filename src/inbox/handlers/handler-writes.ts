@@ -1,4 +1,4 @@
-import { currentTask, isUndone, isWithin, type Task } from "../../orm/handler-task.ts";
+import { closest, currentTask, isUndone, isWithin, type Task } from "../../orm/handler-task.ts";
 import { leavesNoTrace } from "./ignoring.ts";
 
 /** Something that a handler has done, and that a rollback can undo. Ticks give the order of events. */
@@ -78,7 +78,7 @@ export class HandlerWrites {
 
   /** A statement has rolled back to a savepoint. */
   rolledBack(statement: Write, savepoint: Write): void {
-    const rollback = { owner: transactionOf(statement.task), savepoint, statement };
+    const rollback = { owner: closest(statement.task, hasSavepoint), savepoint, statement };
     this.#rollbacks.push(rollback);
     const from = this.#kept.findLastIndex(({ answeredAt }) => answeredAt < savepoint.sentAt) + 1;
     for (const write of this.#kept.splice(from)) {
@@ -91,11 +91,7 @@ export class HandlerWrites {
   get mismatch(): Mismatch | undefined {
     if (this.#hasFailedAfterLoss || this.#undone.some(isLostChange)) return "lost";
     if (this.#kept.some((write) => mustBeGone(write) && changes(write))) return "not-undone";
-    const isUnfinished = (write: Write): boolean =>
-      anyAround(write.task, ({ isOpen }) => isOpen === true) && !mustBeGone(write);
-    return this.#kept.some((write) => isUnfinished(write) && (write.kind === "callback" || changes(write)))
-      ? "unfinished"
-      : undefined;
+    return this.#kept.some(isUnfinished) ? "unfinished" : undefined;
   }
 
   /** Whether an effect or a callback was dropped that may have come from another branch. See `isBeside`. */
@@ -107,19 +103,16 @@ export class HandlerWrites {
 /** Whether a function that was given to `afterCommit` must be skipped. */
 export const isSkipped = (callback: Write): boolean => mustBeGone(callback) || isBeside(callback);
 
-/** Returns the innermost nested transaction of a task. */
-const transactionOf = (task: Task | undefined): Task | undefined =>
-  task === undefined || task.savepoint !== undefined ? task : transactionOf(task.parent);
+const hasSavepoint = (task: Task): boolean => task.savepoint !== undefined;
 
-const anyAround = (task: Task | undefined, holds: (transaction: Task) => boolean): boolean =>
-  task !== undefined && ((task.savepoint !== undefined && holds(task)) || anyAround(task.parent, holds));
+/** Whether a transaction around a write has rolled back. After a rollback by hand, the later writes of that callback may stay. */
+const mustBeGone = ({ task, sentAt, isLate }: Write): boolean =>
+  isLate || !!closest(task, (one) => sentAt < (one.rolledBackAt ?? (one.isRolledBack ? Infinity : 0)));
 
-const isUndoneFor = (task: Task | undefined, sentAt: number): boolean =>
-  task !== undefined &&
-  (sentAt < (task.rolledBackAt ?? (task.isRolledBack === true ? Infinity : 0)) ||
-    isUndoneFor(task.parent, sentAt));
-
-const mustBeGone = ({ task, sentAt, isLate }: Write): boolean => isLate || isUndoneFor(task, sentAt);
+const isUnfinished = (write: Write): boolean =>
+  closest(write.task, (one) => one.isOpen && hasSavepoint(one)) !== undefined &&
+  !mustBeGone(write) &&
+  (write.kind === "callback" || changes(write));
 
 const changes = ({ kind, text }: Write): boolean =>
   kind === "effect" || (kind !== "callback" && !leavesNoTrace(text));

@@ -1,6 +1,6 @@
 import { ignore, InboxError } from "../../errors.ts";
 import { outsideScope, tasks } from "../../orm/handler-scope.ts";
-import { currentTask, inTask, type HandlerRun, type Task } from "../../orm/handler-task.ts";
+import { closest, currentTask, inTask, Task, type HandlerRun } from "../../orm/handler-task.ts";
 import { withoutWatch } from "../../store/built-work.ts";
 import { isThenable } from "../../util/is-thenable.ts";
 import { isSkipped } from "./handler-writes.ts";
@@ -18,9 +18,10 @@ const tooLate =
   "A handler's work used a joined client or afterCommit after that handler was rolled back. The call was not run. " +
   "Await it in the handler, or start work that must outlive the handler with detached(…).";
 
-/** One call of a handler, which is also its first task. */
-export class RunningHandler implements HandlerRun, Task {
-  readonly run: HandlerRun = this;
+/** One call of a handler. */
+export class RunningHandler implements HandlerRun {
+  /** The task of the handler's own code. */
+  readonly task: Task = new Task(this);
   readonly tx: SealedTx;
   openTransactions = 0;
   /** How many calls of joined clients have come right after the handler had settled. */
@@ -68,7 +69,7 @@ export class RunningHandler implements HandlerRun, Task {
     }
     // Most callers do not await `afterCommit`, so an error would end their process.
     this.untilCommitted()
-      .then(callback, ignore)
+      .then(() => (closest(currentTask(), (one) => one.isRolledBack) ? undefined : callback()), ignore)
       .catch((error: unknown) =>
         log.repeated("error", "afterCommit", `A late afterCommit callback failed: ${log.textOf(error)}`),
       );

@@ -342,7 +342,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
 }
 
 const isEndOfNested = (task: Task | undefined): boolean =>
-  task?.isOpen === true && task.savepoint !== undefined && task.isInCallback !== true;
+  task?.isOpen === true && task.savepoint !== undefined && !task.isInCallback;
 
 /** ORMs give the values of a query object beside it. */
 const queryObject = (text: string | Statement, values: readonly unknown[] | undefined): Statement =>

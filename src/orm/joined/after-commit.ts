@@ -1,7 +1,7 @@
 import { ignore, InboxError } from "../../errors.ts";
 import { isThenable } from "../../util/is-thenable.ts";
 import { followHandlers, tasks } from "../handler-scope.ts";
-import { currentTask, isUndone, type Task } from "../handler-task.ts";
+import { currentTask, isUndone } from "../handler-task.ts";
 
 const callerUnknown =
   'afterCommit cannot tell whether a handler has called it, so its function was not called. Import it from "transactional-inbox/joined".';
@@ -18,10 +18,8 @@ export function afterCommit(callback: () => unknown): Promise<void> {
   if (task === undefined) return Promise.resolve(callback()).then(ignore);
   const { run } = task;
   if (run.state !== "running" && isUndone(task)) return Promise.resolve();
-  const around = transactionsAround(task);
-  const call = (): unknown => (around.some(({ isRolledBack }) => isRolledBack) ? undefined : callback());
-  if (run.state === "committed") return Promise.resolve(call()).then(ignore);
-  run.afterCommit(call);
+  if (run.state === "committed") return Promise.resolve(callback()).then(ignore);
+  run.afterCommit(callback);
   return Promise.resolve();
 }
 
@@ -40,13 +38,6 @@ export function detached(work: () => unknown): unknown {
   };
   const task = currentTask();
   return task === undefined ? start() : task.run.detach(start);
-}
-
-/** After a rollback by hand, the rest of that callback no longer belongs to its transaction. */
-function transactionsAround(task: Task | undefined): readonly Task[] {
-  if (task === undefined) return [];
-  const outer = transactionsAround(task.parent);
-  return task.rolledBackAt !== undefined && task.isInCallback === true ? outer : [task, ...outer];
 }
 
 function checkFunction(name: string, given: unknown): void {

@@ -1,5 +1,5 @@
 import { invalidOption } from "../../errors.ts";
-import { currentTask, inTask, type Task } from "../handler-task.ts";
+import { currentTask, inTask, Task } from "../handler-task.ts";
 import { markJoined } from "../joined-mark.ts";
 import { kyselyConnectionOn } from "../kysely-connection.ts";
 import type { Executor, Kysely } from "../kysely.ts";
@@ -30,7 +30,7 @@ function joinExecutor(executor: Executor): Executor {
   replaceMethod(executor, "provideConnection", (call, args) =>
     routeCall(
       executor.adapter,
-      (parent) => provide({ run: parent.run, parent }, args[0] as Use),
+      (parent) => provide(new Task(parent.run, parent), args[0] as Use),
       () => call(args),
     ),
   );
@@ -51,7 +51,7 @@ function withSubtasks(provider: Provider): Provider {
       provider.provideConnection((connection) => {
         const { task } = connection;
         if (task === undefined || task.transaction !== undefined) return use(connection);
-        if (last?.transaction?.isOpen !== true) last = { run: task.run, parent: currentTask() ?? task };
+        if (last?.transaction?.isOpen !== true) last = new Task(task.run, currentTask() ?? task);
         return provide(last, use);
       }),
   };

@@ -1,6 +1,6 @@
 // A transaction that a joined client begins in a handler becomes a savepoint.
 import { ignore } from "../../errors.ts";
-import { asPartOf, inTask, isUndone, undoneError, type Task } from "../handler-task.ts";
+import { asPartOf, closest, inTask, isUndone, Task, undoneError } from "../handler-task.ts";
 import { textOf, type Answer, type Queries } from "../orm-kind.ts";
 
 const begins = /^\s*(?:begin|start transaction)\b[\w\s,]*;?\s*$/i;
@@ -30,7 +30,7 @@ export function inNestedTransaction(
   mode: string,
   work: (task: Task) => unknown,
 ): Promise<unknown> {
-  const task: Task = { run: parent.run, parent };
+  const task = new Task(parent.run, parent);
   const send = (text: string): Promise<unknown> => connectionOf(task).query(text as never);
   return inTask(task, async () => {
     await send(`begin ${mode}`);
@@ -71,15 +71,14 @@ class NestedTransaction {
   }
 
   async #begin(text: string): Promise<void> {
-    let outer = this.#task.parent!;
-    while (outer.parent !== undefined && outer.transaction?.isOpen !== true) outer = outer.parent;
+    const outer = closest(this.#task.parent, (one) => !one.parent || one.transaction?.isOpen === true)!;
     const earlier = outer.lastChild;
     outer.lastChild = new Promise((resolve) => (this.#passTurnOn = resolve));
     this.#task.run.openTransactions++;
     try {
       await earlier;
       if (isUndone(this.#task)) throw undoneError();
-      this.#task.isOpen = true;
+      this.#task.on("begin");
       await this.#checkIsolation(text);
       await this.#query("savepoint inbox_joined");
     } catch (error) {
@@ -112,7 +111,7 @@ class NestedTransaction {
 
   /** Never rejects, so that the caller keeps its own error. If the work is not undone, the message fails. */
   async #rollBack(): Promise<void> {
-    if (this.#task.isInCallback !== true) this.#task.isRolledBack = true;
+    this.#task.on("undo");
     const release = (): Promise<unknown> => this.#query("release savepoint inbox_joined");
     await this.#query("rollback to savepoint inbox_joined").then(release).catch(ignore);
   }
@@ -120,7 +119,7 @@ class NestedTransaction {
   #close(): void {
     if (this.#passTurnOn === undefined) return;
     this.#task.run.openTransactions--;
-    this.#task.isOpen = false;
+    this.#task.on("end");
     this.#passTurnOn();
     this.#passTurnOn = undefined;
   }
