@@ -7,6 +7,8 @@ export type Answered = (error?: unknown) => void;
 export interface HandlerWatch {
   /** Whether the handler has ended. */
   readonly ended: boolean;
+  /** Whether it has ended, and its message fails because the inbox has refused one of its calls. */
+  readonly isRefused?: boolean;
   /** The transaction, if the ORM opened it. */
   readonly db?: object | undefined;
   /** Called when the handler uses its `db`. */

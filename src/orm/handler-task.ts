@@ -1,13 +1,13 @@
 // Code that gets no handler's context finds its handler here. Two copies of this package share these objects, so only add to their members.
 import { InboxError } from "../errors.ts";
-import { tasks } from "./handler-scope.ts";
+import { tasks, type HandlerWatch } from "./handler-scope.ts";
 import type { Queries } from "./orm-kind.ts";
 
 /** One call of a handler, as joined clients and the importable `afterCommit` see it. */
 export interface HandlerRun {
   /** `ended`: the handler has succeeded, and its transaction is still open. */
   readonly state: "running" | "ended" | "committed" | "rolled-back";
-  readonly tx: Queries;
+  readonly tx: Queries & Pick<HandlerWatch, "isRefused">;
   /** The transaction, if the ORM has opened it. */
   readonly ormTransaction: object | undefined;
   /** How many transactions of joined clients have begun in it, and have not ended. */

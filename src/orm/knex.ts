@@ -1,8 +1,8 @@
+import { followCalls } from "./follow-calls.ts";
 import { outsideHandlers } from "./handler-scope.ts";
 import { isJoined } from "./joined-mark.ts";
 import { followKnexClient } from "./knex-nesting.ts";
 import {
-  callBefore,
   hasMethods,
   hasSettings,
   missingIn,
@@ -78,7 +78,7 @@ export const knex: OrmKind<Knex, Knex> = {
     });
   },
   watch({ client }, calls) {
-    callBefore(client, "acquireConnection", () => isJoined(client) || calls.borrows());
+    followCalls(client, "acquireConnection", () => (isJoined(client) ? undefined : calls.awaitsConnection()));
     families.add(client, calls);
     // `withUserParams` makes another client on the same pool. The client of a transaction has no pool, so the
     // connection is noted.

@@ -1,6 +1,7 @@
 import { isJoined } from "./joined-mark.ts";
 import { kyselyConnectionOn, type Answer, type CompiledQuery, type Connection } from "./kysely-connection.ts";
-import { callBefore, hasMethods, missingIn, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { hasMethods, missingIn, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { replaceMethod } from "./replace-method.ts";
 import { classOf, families } from "./watch-family.ts";
 
 export interface Executor {
@@ -61,7 +62,12 @@ export const kysely: OrmKind<Kysely, Kysely> = {
     const executor = db.getExecutor();
     families.add(executor.adapter, calls);
     families.callBefore(classOf(executor), "provideConnection", watchConnection);
-    callBefore(executor, "provideConnection", () => isJoined(executor) || calls.borrows());
+    replaceMethod(executor, "provideConnection", (call, args) => {
+      const arrived = isJoined(executor) ? undefined : calls.awaitsConnection();
+      const provided = call(args) as Promise<unknown>;
+      // `followCalls` would take the argument for a callback that gets the answer.
+      return arrived === undefined ? provided : provided.finally(arrived);
+    });
   },
   transaction: (db, work) => db.transaction().execute(work),
 };

@@ -32,9 +32,12 @@ export function callNesting(call: (args: unknown[]) => unknown, args: unknown[],
     inCallback(task, () => (args[at] as Work)(nesting.inner?.(db, task) ?? db, ...rest));
   const begin = (): unknown =>
     isUndone(parent) ? Promise.reject(undoneError()) : inTask(task, () => call(args.with(at, work)));
+  // Nothing guards the ORM after the handler's end, so a transaction of a global client would then commit by itself.
+  const beginInTurn = ({ run }: Task): unknown =>
+    run.state === "running" && run.tx.isRefused !== true ? begin() : run.untilCommitted().then(begin);
   const sibling = parent.lastNested;
   const waits = sibling?.task.isOpen === true && nesting.collidesWith?.(sibling.task) === true;
-  const result = waits ? sibling.ended.then(begin) : begin();
+  const result = waits ? sibling.ended.then(() => beginInTurn(task)) : begin();
   if (!isThenable(result)) return result;
   parent.lastNested = { task, ended: result.then(telling(task, "end"), telling(task, "fail")) };
   // Knex's result has methods of its own. A new promise still rejects unhandled if the caller has no `catch`.

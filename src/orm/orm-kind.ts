@@ -46,6 +46,8 @@ export interface OrmCalls {
   leaves(): void;
   /** It takes a connection outside the handler's transaction. `strays` then tells of the statements. */
   borrows(): void;
+  /** The same, if it tells of its statements only once it has the connection. Tell the returned function when that has come. */
+  awaitsConnection(): Answered | void;
   /** It, or an object derived from it, sends a statement outside the handler's transaction, unless `connection` is in that. */
   strays(text: string, connection?: object): void;
   /** It sends a statement in the handler's transaction, or in one with this `id`. Tell the returned function of the answer. */

@@ -1,3 +1,4 @@
+import { followCalls } from "./follow-calls.ts";
 import { callingHandler, type HandlerWatch } from "./handler-scope.ts";
 import { callBefore, endingThrough, hasMethods, missingIn, type DbWork, type OrmKind } from "./orm-kind.ts";
 import { followSequelize, keepContext } from "./sequelize-nesting.ts";
@@ -36,9 +37,9 @@ export const sequelize: OrmKind<Sequelize, Transaction> = {
   isTransaction: (given) =>
     hasMethods(given, "commit", "rollback", "prepareEnvironment") && "sequelize" in given,
   connectionOf: ({ finished, connection }) => (finished === undefined ? connection : undefined),
-  watch(db, { borrows, strays }) {
+  watch(db, { awaitsConnection, strays }) {
     followSequelize(db);
-    callBefore(db.connectionManager, "getConnection", borrows);
+    followCalls(db.connectionManager, "getConnection", awaitsConnection);
     db.addHook("beforeQuery", ({ transaction }, query) =>
       callBefore(query, "run", ([text]) => {
         // A nested transaction keeps the connection after the outer one has given it back. `sends` refuses the statement.

@@ -11,20 +11,34 @@ const watched = new WeakSet<object>();
 /** Handlers that have used the ORM itself, and not only objects that are derived from it. */
 const borrowers = new WeakSet<HandlerWatch>();
 
+/** How many connections each handler has asked for while it ran, and has not yet had a chance to use. */
+const awaited = new WeakMap<HandlerWatch, number>();
+
 /** Refuses changes that a running handler makes through the ORM outside its transaction, and warns of reads. */
 export function watchOrm(orm: object, kind: OrmKind): void {
   if (watched.has(orm)) return;
-  // After its end, work that a handler has started and not awaited may use the ORM as it likes.
+  // After its end, work that a handler has started and not awaited may use the ORM as it likes. But the first refusal in a `Promise.all`
+  // ends the handler while other branches still wait for their connections. They would commit, and a retry would repeat them.
   const running = (): HandlerWatch | undefined => {
     const tx = callingHandler(orm);
-    return tx?.ended === false ? tx : undefined;
+    return tx?.ended === false || (tx?.isRefused === true && awaited.get(tx)) ? tx : undefined;
+  };
+  const borrows = (): HandlerWatch | undefined => {
+    const tx = callingHandler(orm);
+    if (tx?.ended !== false) return undefined;
+    borrowers.add(tx);
+    tx.borrows?.();
+    return tx;
   };
   kind.watch(orm, {
     leaves: () => running()?.leaves(),
-    borrows() {
-      const tx = running();
-      if (tx !== undefined) borrowers.add(tx);
-      tx?.borrows?.();
+    borrows,
+    awaitsConnection() {
+      const tx = borrows();
+      if (tx === undefined) return;
+      awaited.set(tx, (awaited.get(tx) ?? 0) + 1);
+      // The ORM sends its first statement before the event loop turns.
+      return () => void setImmediate(() => awaited.set(tx, awaited.get(tx)! - 1));
     },
     sends(text, id) {
       const tx = callingHandler(orm);

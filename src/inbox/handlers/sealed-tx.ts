@@ -282,6 +282,10 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return this.#sealed;
   }
 
+  get isRefused(): boolean {
+    return this.#sealed && this.#fault !== undefined;
+  }
+
   get db(): object | undefined {
     return this.#parts.transaction.db;
   }
