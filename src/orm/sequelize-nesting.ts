@@ -1,5 +1,4 @@
 import { ignore } from "../errors.ts";
-import { callingHandler } from "./handler-scope.ts";
 import { asPartOf, currentTask, inTask, Task } from "./handler-task.ts";
 import { callNesting } from "./nesting.ts";
 import { replaceMethod } from "./replace-method.ts";
@@ -10,7 +9,6 @@ interface Transaction {
   [taskOf]?: Task | undefined;
   readonly parent?: Transaction | undefined;
   readonly name: string;
-  readonly finished?: string;
   savepoints: unknown[];
 }
 
@@ -59,22 +57,4 @@ async function byHand(
 function closedByCommit(transaction: Transaction, task: Task): Transaction {
   replaceMethod(transaction, "commit", (call, args) => (task.on("end"), call(args)));
   return transaction;
-}
-
-const keeps = Symbol("keeps the transaction of a handler that was rolled back");
-
-/**
- * At a rollback, Sequelize takes the transaction out of the context of `useCLS`. A handler that goes on would then write through the
- * pool. So it keeps its transaction, and Sequelize refuses the call.
- */
-export function keepContext(db: object): void {
-  const namespace = (db.constructor as { readonly _cls?: object })._cls;
-  if (namespace === undefined || Reflect.get(db, keeps) === namespace) return;
-  Reflect.set(db, keeps, namespace);
-  replaceMethod(namespace, "get", (call, args) => {
-    const found = call(args);
-    if (found !== null || args[0] !== "transaction") return found;
-    const own = callingHandler(db)?.db as Transaction | undefined;
-    return own?.finished === "rollback" || currentTask()?.run.state === "rolled-back" ? (own ?? null) : null;
-  });
 }

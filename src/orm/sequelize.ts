@@ -1,7 +1,8 @@
 import { followCalls } from "./follow-calls.ts";
 import { callingHandler, type HandlerWatch } from "./handler-scope.ts";
 import { callBefore, endingThrough, hasMethods, missingIn, type DbWork, type OrmKind } from "./orm-kind.ts";
-import { followSequelize, keepContext } from "./sequelize-nesting.ts";
+import { keepContext } from "./sequelize-context.ts";
+import { followSequelize } from "./sequelize-nesting.ts";
 
 const handler: unique symbol = Symbol("the handler of a transaction");
 
