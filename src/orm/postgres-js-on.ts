@@ -132,7 +132,7 @@ const isIdentifier = (value: unknown): boolean =>
   typeof value === "object" && value !== null && "then" in value && Object.keys(value).join() === "value";
 
 /** The words of a query and of its fragments. They show whether it would end the transaction, or sets a savepoint. */
-function textOf({ strings, args }: Query): string {
+export function textOf({ strings, args }: Query): string {
   const between = (value: unknown): string => {
     const fragments = [value].flat().filter(isQuery);
     // An identifier, such as the name of a savepoint.

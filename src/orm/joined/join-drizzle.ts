@@ -3,7 +3,7 @@ import { chooseReader, type WithReplicas } from "../drizzle-replicas.ts";
 import { isInHandler, type Task } from "../handler-task.ts";
 import { isJoined, markJoined, plainOf } from "../joined-mark.ts";
 import { callNesting, followNesting } from "../nesting.ts";
-import { hasMethods } from "../orm-kind.ts";
+import { hasMethods, textOf } from "../orm-kind.ts";
 import { pgClientOn } from "../pg-client-on.ts";
 import type { PostgresJs } from "../postgres-js-on.ts";
 import { replaceMethod } from "../replace-method.ts";
@@ -50,7 +50,7 @@ function joinPool(pool: Pool, source: object): Pool {
       routeCall(
         source,
         (task) => inHandler(task, args),
-        () => pool[name](...args),
+        (refuseWrite) => (refuseWrite?.(textOf(args[0])), pool[name](...args)),
       );
   const query = routed("query", (task, args) =>
     pgClientOn(connectionOf(task), true).query(...(args as [string])),

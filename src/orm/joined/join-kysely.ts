@@ -1,11 +1,11 @@
 import { invalidOption } from "../../errors.ts";
 import { currentTask, inTask, Task } from "../handler-task.ts";
 import { markJoined } from "../joined-mark.ts";
-import { kyselyConnectionOn } from "../kysely-connection.ts";
+import { kyselyConnectionOn, type CompiledQuery, type Connection } from "../kysely-connection.ts";
 import type { Executor, Kysely } from "../kysely.ts";
 import { replaceMethod } from "../replace-method.ts";
 import { connectionOf } from "./nested-transaction.ts";
-import { routeCall } from "./route-call.ts";
+import { routeCall, type RefuseWrite } from "./route-call.ts";
 
 type Use = (connection: { readonly task?: Task }) => unknown;
 
@@ -31,13 +31,25 @@ function joinExecutor(executor: Executor): Executor {
     routeCall(
       executor.adapter,
       (parent) => provide(new Task(parent.run, parent), args[0] as Use),
-      () => call(args),
+      (refuseWrite) => (refuseWrite ? (args[0] as Use)(reader(call, refuseWrite)) : call(args)),
     ),
   );
   replaceMethod(executor, "withConnectionProvider", (call, [provider]) =>
     call([withSubtasks(provider as Provider)]),
   );
   return executor;
+}
+
+/** Takes a connection for each read. `startTransaction` would never release one whose BEGIN is refused. */
+function reader(provideConnection: (args: unknown[]) => unknown, refuseWrite: RefuseWrite): object {
+  const executeQuery = async (query: CompiledQuery): Promise<unknown> => {
+    refuseWrite(query.sql);
+    return await provideConnection([(connection: Connection) => connection.executeQuery(query)]);
+  };
+  async function* streamQuery(query: CompiledQuery): AsyncGenerator<unknown> {
+    yield await executeQuery(query);
+  }
+  return { executeQuery, streamQuery };
 }
 
 const provide = (task: Task, use: Use): unknown =>

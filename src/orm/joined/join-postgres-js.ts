@@ -4,7 +4,7 @@ import { unwatched } from "../../util/unwatched.ts";
 import type { Task } from "../handler-task.ts";
 import { isJoined } from "../joined-mark.ts";
 import { followNesting } from "../nesting.ts";
-import { isQuery, postgresJsOn, runQuery, type PostgresJs, type Query } from "../postgres-js-on.ts";
+import { isQuery, postgresJsOn, runQuery, textOf, type PostgresJs, type Query } from "../postgres-js-on.ts";
 import { connectionOf, inNestedTransaction } from "./nested-transaction.ts";
 import { routeCall } from "./route-call.ts";
 import { standingIn } from "./stand-in.ts";
@@ -37,7 +37,10 @@ export function joinPostgresJs(sql: PostgresJs, source: object = sql): PostgresJ
       return runQuery(sql, connectionOf(task), made);
     };
     const route = (query: Query): void => {
-      const sent = routeCall(source, inHandler, () => void handler(query)) as Promise<void> | undefined;
+      const sent = routeCall(source, inHandler, (refuseWrite) => {
+        refuseWrite?.(file === undefined && !query.parts ? textOf(query) : "");
+        handler(query);
+      }) as Promise<void> | undefined;
       sent?.catch((error: unknown) => query.reject(error));
     };
     made.handler = Object.assign(route, handler);
@@ -50,7 +53,7 @@ export function joinPostgresJs(sql: PostgresJs, source: object = sql): PostgresJ
       routeCall(
         source,
         (task) => inHandler(task, args),
-        () => plain(name, args),
+        (refuseWrite) => (refuseWrite?.(""), plain(name, args)),
       );
 
   const refused = (name: string): Method =>

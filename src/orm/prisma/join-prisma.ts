@@ -6,6 +6,7 @@ import { replaceMethod } from "../replace-method.ts";
 import { inNestedTransaction } from "../joined/nested-transaction.ts";
 import { routeCall } from "../joined/route-call.ts";
 import { runInOrder } from "./prisma-nesting.ts";
+import { statementOf, type Request } from "./prisma-request.ts";
 
 interface Options {
   readonly isolationLevel?: string;
@@ -17,7 +18,7 @@ interface Client {
   readonly _engine: object;
   readonly _engineConfig?: { readonly transactionOptions?: Options };
   /** Gets each call before the extensions do. */
-  _request(request: { readonly transaction?: object | undefined; readonly args?: unknown }): unknown;
+  _request(request: Omit<Request, "transaction"> & { readonly transaction?: object | undefined }): unknown;
   _createPrismaPromise(send: (transaction?: object) => Promise<void>): PromiseLike<unknown>;
 }
 
@@ -40,14 +41,18 @@ export function joinPrisma(given: Client): Client {
       if (transaction === undefined) throw run.refuse("joined does not know this version of Prisma.");
       return self._request({ ...request, transaction });
     };
-    return routeCall(client._engine, inHandler, () => call(args));
+    return routeCall(
+      client._engine,
+      inHandler,
+      (refuseWrite) => (refuseWrite?.(statementOf(request as Request)), call(args)),
+    );
   });
   replaceMethod(client, "$transaction", (call, args, self) => {
     if (transactionOf(self) !== undefined) return call(args);
     return routeCall(
       client._engine,
       (task) => nest(task, self, args),
-      () => call(args),
+      (refuseWrite) => (refuseWrite?.(""), call(args)),
     );
   });
   return given;

@@ -7,6 +7,7 @@ import { onlyReads } from "../only-reads.ts";
 import { callBefore, hasMethods, missingIn, type DbWork, type OrmKind } from "../orm-kind.ts";
 import { finishBatches } from "./prisma-batches.ts";
 import { poolUseOf, type EngineConfig } from "./prisma-pool.ts";
+import { statementOf, wordFor, type Request } from "./prisma-request.ts";
 import { RollbackOrder } from "./prisma-rollbacks.ts";
 import { replaceMethod } from "../replace-method.ts";
 import { loneCall, onlyCounts } from "../../util/sql-text/statement-kind.ts";
@@ -36,20 +37,6 @@ interface Client {
   ): Promise<void>;
 }
 
-/** Prisma's own description of a call. */
-interface Request {
-  /** `itx` is the transaction of a callback. */
-  readonly transaction?: { readonly kind: string; readonly id?: string } | undefined;
-  readonly action?: string;
-  readonly args?: unknown;
-}
-
-/** The text of a raw statement, or "". */
-function textOf(args: unknown): string {
-  const text: unknown = Array.isArray(args) ? args[0] : (args as { text?: unknown } | undefined)?.text;
-  return typeof text === "string" ? text : "";
-}
-
 const idOf = (tx: Transaction): string | undefined => tx[scope]?.txId ?? tx[formerId];
 
 const isClient = (given: object): boolean => hasMethods(given, "$queryRawUnsafe", "$executeRawUnsafe");
@@ -67,12 +54,6 @@ const nestedSql = {
   commit: "release savepoint prisma_nested",
   rollback: "rollback to savepoint prisma_nested; release savepoint prisma_nested",
 } as const;
-
-/** The SQL for a model does not exist yet, so a word stands for it. */
-function wordFor(action: string): string | undefined {
-  if (/^(?:create|update|upsert|delete)/.test(action)) return "update";
-  return /^(?:find|count|aggregate|groupBy)/.test(action) ? "select" : undefined;
-}
 
 /** The calls in one of the inbox's transactions. */
 interface Calls {
@@ -177,8 +158,8 @@ export const prisma: OrmKind<Client, Transaction> = {
     if (!callsOn.has(client._engine)) orderRollbacks(client, callsIn);
     callsOn.set(client._engine, callsIn);
     followCalls(client, "_request", ([request]) => {
-      const { transaction, action = "", args } = request as Request;
-      const text = wordFor(action) ?? textOf(args);
+      const { transaction } = request as Request;
+      const text = statementOf(request as Request);
       if (transaction?.kind === "itx") return sends(text, transaction.id);
       // A joined client makes this call again, with the handler's transaction.
       if (transaction === undefined && isJoined(client)) return;
