@@ -48,6 +48,10 @@ export interface Client<Db = Handle> {
   halfway?(db: Db, id: string): PromiseLike<unknown>;
   /** Notes a row for the next flush. */
   persist?(db: Db, id: string): void;
+  /** Writes a row through a second client, as an error log does. */
+  note?(id: string): PromiseLike<unknown>;
+  /** Returns a function that says whether this manager has queued a flush behind another, which has failed and left it there. */
+  watchFlush?(db: Db): () => boolean;
   /** Whether it lacks a step that has a method here, or needs none. */
   lacks?(kind: Kind, onGlobal: boolean): boolean;
   close(): Promise<unknown>;
@@ -187,6 +191,8 @@ const openers = {
       missing: (sql) => sql`delete from account where id = 'missing' returning id`.then(expectRow),
       transaction,
       batch: (sql, ...ids) => transaction(sql, (own) => ids.map((id) => write(own, id))),
+      // The inbox cannot watch this client unless it is joined.
+      lacks: (kind) => kind === "outside",
       close: () => global.end({ timeout: 1 }),
     };
   },
@@ -270,6 +276,7 @@ const openers = {
       missing: (db) => db.getRepository("account").findOneByOrFail({ id: "missing" }),
       transaction: (db, work) => (db === global ? source : db).transaction(work),
       relation: (db, id, other) => db.getRepository("account").save({ id, transfers: [{ id: other }] }),
+      lacks: (kind) => kind === "timer",
       close: () => Promise.all([source.destroy(), pool.end()]),
     };
   },
@@ -303,6 +310,11 @@ const openers = {
       relation: (em, name, other) =>
         em.persist(em.create(Transfer, { id: other, account: em.create(Account, { id: name }) })).flush(),
       persist: (em, name) => void em.persist(em.create(Account, { id: name })),
+      watchFlush(em) {
+        const unit = em.getUnitOfWork() as unknown as { working: boolean; flushQueue: unknown[] };
+        return () => !unit.working && unit.flushQueue.length > 0;
+      },
+      lacks: (kind) => kind === "timer",
       close: () => Promise.all([orm.close(), pool.end()]),
     };
   },
@@ -317,6 +329,14 @@ const openers = {
     const columns = () => ({ id: { type: DataTypes.TEXT, primaryKey: true } });
     const [Account, Transfer] = [orm.define("account", columns()), orm.define("transfer", columns())];
     Account.hasMany(Transfer, { foreignKey: "account_id" });
+    const second = new Sequelize(url, { logging: false, pool: { max: 2 }, define });
+    const Note = second.define("account", columns());
+    const noteForms = [
+      (id: string) => second.query(`insert into account (id) values ('${id}')`),
+      (id: string) => Note.create({ id }),
+      (id: string) => Note.findOrCreate({ where: { id } }),
+      (id: string) => second.transaction(below(global), () => Note.create({ id })),
+    ];
     const [global, pool] = [{} as Transaction, poolOf(url)];
     const on = (transaction: Transaction) => (transaction === global ? {} : { transaction });
     // Without a parent, Sequelize 6 begins a transaction on another connection, which the inbox refuses.
@@ -341,7 +361,9 @@ const openers = {
       async batch(db, ...ids) {
         await Promise.all(ids.map((id) => Account.findOrCreate({ where: { id }, ...on(db) })));
       },
-      close: () => Promise.all([orm.close(), pool.end()]),
+      // A name ends with its number in the program, so four notes have all forms.
+      note: (id) => noteForms[Number(id.split("/").at(-1)) % noteForms.length]!(id),
+      close: () => Promise.all([orm.close(), second.close(), pool.end()]),
     };
   },
 } satisfies Record<string, (settings: Settings) => unknown>;

@@ -131,7 +131,39 @@ export function generate(seed: number, can: Can): Program {
   const listener = (): Step[] => [task("float"), ...list({ depth: 3 }, 1)];
   const free = (): Step[] => list({ depth: 0 }, 1);
 
+  /** A service that was never joined. It may begin more transactions than the pool has connections. */
+  function unjoined(): Step[] {
+    const write: Step = { kind: "write" };
+    const body = Array<Step>(random.pick([2, 3, 6, 12])).fill({ kind: "outside", body: [write] });
+    const all: Step = { kind: "all", body };
+    return [random.chance(0.3) ? { kind: "try", body: [all] } : all];
+  }
+
+  /** A timer that reads, or writes a log through a second client, after a rollback. Each of its steps runs, even if another fails. */
+  function timer(): Step[] {
+    const steps: Step[] = can("note", true)
+      ? Array<Step>(4).fill({ kind: "note" })
+      : [{ kind: "read", via: "global" }];
+    for (const kind of ["write", "raw", "batch"] as const)
+      if (can(kind, true) && random.chance(0.5)) steps.push({ kind, via: "global" });
+    if (random.chance(0.3)) steps.push({ kind: "transaction", via: "global", body: [{ kind: "write" }] });
+    const start: Step = { kind: "timer", body: steps.map((call) => ({ kind: "try", body: [call] })) };
+    if (can("note", true)) return [start, { kind: random.pick(["throw", "throw", "slow"] as const) }];
+    const undone: Step = {
+      kind: "transaction",
+      via: "global",
+      body: [{ kind: "write" }, start, { kind: "throw" }],
+    };
+    return [
+      { kind: "try", body: [undone] },
+      { kind: "write", via: "global" },
+    ];
+  }
+
   const way = pick<Way>({ process: 2, webhook: 1, shared: 1 });
-  const body = { sideBySide, listener, free }[pick({ sideBySide: 4, listener: 1.5, free: 4.5 })]();
+  const late = mode === "db" ? "unjoined" : "timer";
+  const hasLate = can(mode === "db" ? "outside" : "timer", true);
+  const form = pick({ sideBySide: 4, listener: 1.5, free: 4.5, late: hasLate ? 0.7 : 0 });
+  const body = { sideBySide, listener, free, unjoined, timer }[form === "late" ? late : form]();
   return { mode, way, body, ignores: random.chance(0.05) };
 }

@@ -22,6 +22,9 @@ export interface Call {
   error?: unknown;
   /** For a read that found nothing: the write before it. */
   missed?: Call | undefined;
+  readonly isInTimer: boolean;
+  /** See `Client.watchFlush`. */
+  isFlushDropped?: (() => boolean) | undefined;
 }
 
 export interface Trace {
@@ -48,11 +51,14 @@ export interface World {
   /** Resolves after the handler's time limit. */
   readonly timeOut: () => Promise<unknown>;
   readonly kill: () => Promise<unknown>;
+  /** Resolves when the message has its outcome. */
+  readonly decided: Promise<unknown>;
 }
 
 interface Scope {
   readonly handle: Handle;
   readonly within: readonly Call[];
+  readonly isInTimer?: boolean;
   lastWrite?: Call;
 }
 
@@ -75,7 +81,13 @@ export function interpret(program: Program, prefix: string, world: World): Trace
 
   async function traced(kind: Kind, scope: Scope, count: number, work: (call: Call) => unknown) {
     const names = Array.from({ length: count }, () => `${prefix}/${++named}`);
-    const call: Call = { kind, within: scope.within, names, began: ++tick };
+    const call: Call = {
+      kind,
+      within: scope.within,
+      names,
+      began: ++tick,
+      isInTimer: scope.isInTimer === true,
+    };
     state.calls.push(call);
     try {
       await work(call);
@@ -108,8 +120,14 @@ export function interpret(program: Program, prefix: string, world: World): Trace
       case "raw":
         return writes(1, (id) => query(`insert into account (id) values ('${id}')`));
       case "relation":
+        return (scope.lastWrite = await traced(kind, scope, 2, (call) => {
+          call.isFlushDropped = client.watchFlush?.(db);
+          return client.relation!(db, call.names[0]!, call.names[1]!);
+        }));
       case "batch":
-        return writes(2, (id, other) => client[kind]!(db, id, other));
+        return writes(2, (id, other) => client.batch!(db, id, other));
+      case "note":
+        return calls(1, (id) => client.note!(id));
       case "persist":
         return calls(1, (id) => client.persist!(db, id));
       case "duplicate":
@@ -144,15 +162,20 @@ export function interpret(program: Program, prefix: string, world: World): Trace
         return inOrder(body, scope).catch(ignore);
       case "float":
         return void counted(inOrder(body, scope));
+      case "timer":
+        return void counted(world.decided.then(() => inOrder(body, { ...scope, isInTimer: true })));
       case "transaction":
       case "manual":
-        return traced(kind, scope, 0, (call) =>
-          client[kind]!(db, (handle) =>
-            inOrder(body, { ...scope, handle, within: [...scope.within, call] }).finally(
+      case "outside":
+        return traced(kind, scope, 0, (call) => {
+          const work = (handle: Handle): Promise<void> => {
+            call.isFlushDropped = client.watchFlush?.(handle);
+            return inOrder(body, { ...scope, handle, within: [...scope.within, call] }).finally(
               () => (call.bodyEnded = ++tick),
-            ),
-          ),
-        );
+            );
+          };
+          return kind === "outside" ? client.own(work) : client[kind]!(db, work);
+        });
     }
   }
 

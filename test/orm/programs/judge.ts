@@ -60,6 +60,30 @@ function judgeThing(call: Call, trace: Trace, exists: boolean): Finding | undefi
   return call.ok === false && exists && !outlives ? { kind: `${thing}-of-failed-call`, limit } : undefined;
 }
 
+export const droppedFlush = "MikroORM never settles a flush that waits for one that fails";
+
+/** Whether each call that hangs is such a flush, has a hanging call inside it, or is a transaction that waits for an earlier one. */
+function hangsOnFlush({ calls }: Trace): boolean {
+  const open = calls.filter(({ ended }) => ended === undefined);
+  const isTransaction = ({ kind }: Call): boolean => kind === "transaction";
+  const isDropped = (call: Call): boolean =>
+    call.isFlushDropped?.() === true && (!isTransaction(call) || call.bodyEnded !== undefined);
+  const waitsForTurn = (call: Call): boolean =>
+    isTransaction(call) &&
+    call.isFlushDropped === undefined &&
+    open.some((other) => isTransaction(other) && other.began < call.began && !call.within.includes(other));
+  return (
+    open.some(isDropped) &&
+    open.every(
+      (call) => isDropped(call) || open.some(({ within }) => within.includes(call)) || waitsForTurn(call),
+    )
+  );
+}
+
+/** A note needs no transaction, so it must be written after its handler has failed. */
+const judgeNote = (call: Call, counts: boolean, rows: Stored["rows"]): Finding | undefined =>
+  counts || rows.has(call.names[0]!) ? undefined : { kind: "note-lost" };
+
 /** `traces` has one entry for each run of the handler. Only the last run of an applied message may leave anything. */
 export function judge(
   traces: readonly Trace[],
@@ -69,11 +93,18 @@ export function judge(
   const findings: (Finding | undefined)[] = [];
   for (const trace of traces) {
     const counts = isApplied && trace === traces.at(-1);
-    if (trace.open > 0) findings.push({ kind: "hangs" });
+    if (trace.open > 0)
+      findings.push({ kind: "hangs", limit: hangsOnFlush(trace) ? droppedFlush : undefined });
     if (new Set(trace.callbacks).size < trace.callbacks.length) findings.push({ kind: "callback-twice" });
     for (const call of trace.calls) {
       const thing = thingOf(call);
       if (thing !== "row" && effects === undefined) continue;
+      if (call.kind === "note") {
+        findings.push(judgeNote(call, counts, rows));
+        continue;
+      }
+      if (counts && call.isInTimer && call.kind === "read" && call.ok === false)
+        findings.push({ kind: "read-after-commit-fails" });
       for (const name of call.names) {
         const exists = rows.has(name) || effects?.has(name) === true || trace.callbacks.includes(name);
         if (counts) findings.push(judgeThing(call, trace, exists));

@@ -4,6 +4,7 @@ import { describe, it } from "node:test";
 import { testUrl } from "../../support/postgres.ts";
 import type { ClientName } from "./clients.ts";
 import { describeFault, runJob } from "./job.ts";
+import { droppedFlush } from "./judge.ts";
 
 /** `whole`: it may commit or fail, as its tasks race. */
 type Expected = "applied" | "whole" | RegExp;
@@ -50,11 +51,29 @@ const byHand = (mode: string): Record<string, Expected> => ({
   [`${mode} ${besideRollback("own", "manual")}`]: crosses,
 });
 
+const lateByHand: Record<string, Expected> = {
+  "global process: try{transaction{timer{try{global.manual{write}}; global.read}; throw}}": "applied",
+};
+
 const ofPrisma: Record<string, Expected> = {
   "global process: all[missing, write, relation]": "whole",
   "global process: try{transaction{all[missing, write, write, relation]}}; write": "applied",
   "global process: try{transaction{all[missing, sequence{read; write}]}}; wait(100); write": "applied",
   "global process: all[try{transaction{write; throw}}, write]": "whole",
+};
+
+const times = (count: number, step: string): string => Array<string>(count).fill(step).join(", ");
+
+/** The pool has eight connections, so some of twelve transactions wait. */
+const unjoined: Record<string, Expected> = {
+  [`db process: all[${times(12, "outside{write}")}]`]: /outside its transaction/,
+  [`db process: try{all[${times(6, "outside{write}")}]}`]: /outside its transaction/,
+};
+
+const ofJoined: Record<string, Expected> = {
+  "global process: try{transaction{write; timer{global.read; try{global.write}; try{global.raw}}; throw}}; write":
+    "applied",
+  "global process: try{transaction{timer{try{global.transaction{write}}; global.read}; throw}}": "applied",
 };
 
 const known: Record<ClientName, Record<string, Expected>> = {
@@ -64,30 +83,43 @@ const known: Record<ClientName, Record<string, Expected>> = {
     "db process: write; try{transaction{try{duplicate}}}; write": /23505.*25P02/s,
     ...ofDb,
     ...ofPrisma,
+    ...unjoined,
+    ...ofJoined,
     "db process: all[missing, write, relation]": "whole",
     "db process: try{transaction{all[missing, write, write, relation]}}; write": "applied",
     "db process: all[transaction{write}, throw]": "whole",
     "both process: all[try{wait(200); global.transaction{wait(400); halfway}}, try{transaction{wait(400); throw}}]":
       /could not end by itself/,
   },
-  "prisma-6": { ...ofPrisma, "db process: all[missing, write, relation]": "whole" },
-  "drizzle-pg": ofDb,
-  "drizzle-postgres-js": ofDb,
-  "postgres-js": ofDb,
-  kysely: byHand("global"),
+  "prisma-6": { ...ofPrisma, ...unjoined, ...ofJoined, "db process: all[missing, write, relation]": "whole" },
+  "drizzle-pg": { ...ofDb, ...unjoined, ...ofJoined },
+  "drizzle-postgres-js": { ...ofDb, ...unjoined, ...ofJoined },
+  "postgres-js": { ...ofDb, ...ofJoined },
+  kysely: { ...lateByHand, ...byHand("global"), ...unjoined, ...ofJoined },
   knex: {
+    ...lateByHand,
+    ...unjoined,
+    ...ofJoined,
     ...ofDb,
     ...byHand("db"),
     ...byHand("global"),
     "db process: try{manual{send; throw}}; send": "applied",
   },
   typeorm: {
+    ...unjoined,
     ...ofDb,
     "global process: all[try{wait(200); transaction{wait(400); throw}}, try{transaction{wait(400); write; wait(400); try{duplicate}; send}}]":
       crosses,
   },
-  "mikro-orm": { ...ofDb, "both process: float{global.transaction{throw; slow}}; global.persist": "whole" },
+  "mikro-orm": {
+    ...ofDb,
+    ...Object.fromEntries(Object.keys(unjoined).map((program) => [program, "whole"])),
+    "both process: float{global.transaction{throw; slow}}; global.persist": "whole",
+  },
   sequelize: {
+    ...unjoined,
+    "global process: timer{note; note; note; note; try{write}; try{batch}}; throw": "whole",
+    "global process: transaction{timer{note; note; note; note; try{global.write}}; slow}": "whole",
     ...ofDb,
     ...byHand("db"),
     ...byHand("global"),
@@ -120,4 +152,11 @@ describe("programs that once went wrong", { concurrency: 2 }, () => {
       });
       assert.deepEqual(wrong, []);
     });
+
+  it("MikroORM's flush that never settles is excused by name", async () => {
+    const programs = ["db process: try{duplicate}; allSettled[relation, relation]"];
+    const job = { serverUrl: await testUrl(), programs, patienceMs: 3_000, shrinks: 0 };
+    const [verdict] = await runJob({ ...job, clientName: "mikro-orm" });
+    assert.deepEqual([verdict!.faults, verdict!.excused], [[], [`hangs (documented: ${droppedFlush})`]]);
+  });
 });

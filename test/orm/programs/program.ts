@@ -1,11 +1,24 @@
 // A handler as data, and its text form. The text is what a failure prints, and what `npm run programs -- --play` reads.
 
-/** Steps that have other steps inside them. `manual` is a transaction without a callback, and `float` is work that nobody awaits. */
-export const groupKinds = ["transaction", "manual", "sequence", "all", "allSettled", "try", "float"] as const;
+/**
+ * Steps that have other steps inside them. `manual` is a transaction without a callback, and `float` is work that nobody awaits. `outside`
+ * is a transaction of a global client that is not joined, which the inbox must refuse. A `timer` fires after the message has its outcome.
+ */
+export const groupKinds = [
+  "transaction",
+  "manual",
+  "outside",
+  "sequence",
+  "all",
+  "allSettled",
+  "try",
+  "float",
+  "timer",
+] as const;
 
 export type Kind =
   | (typeof groupKinds)[number]
-  | ("write" | "raw" | "relation" | "persist" | "batch" | "read" | "send" | "afterCommit" | "wait")
+  | ("write" | "raw" | "relation" | "persist" | "batch" | "read" | "send" | "afterCommit" | "wait" | "note")
   | ("throw" | "duplicate" | "missing" | "halfway" | "slow" | "slowQuery" | "kill");
 
 /** What a step calls. `own` is the innermost transaction object, or else the handler's `db`. */

@@ -61,7 +61,10 @@ export class Service {
   readonly client: Client;
   readonly #setting: Setting;
   readonly #consumer: Consumer;
-  readonly #messages = new Map<string, { readonly program: Program; readonly traces: Trace[] }>();
+  readonly #messages = new Map<
+    string,
+    { readonly program: Program; readonly traces: Trace[]; readonly decided: Promise<void> }
+  >();
   /** The last error of each message. */
   readonly #errors = new Map<string, unknown>();
 
@@ -102,7 +105,7 @@ export class Service {
   }
 
   readonly #handler: MessageHandler = async ({ id }, { db, tx, outbox, signal }) => {
-    const { program, traces } = this.#messages.get(id)!;
+    const { program, traces, decided } = this.#messages.get(id)!;
     const { library, database } = this.#setting;
     const { client } = this;
     const query = (text: string) => tx.query(text);
@@ -118,6 +121,7 @@ export class Service {
         await sleep(30);
       },
       kill: killing(database, query, id),
+      decided,
     });
     traces.push(trace);
     await trace.ended;
@@ -128,7 +132,9 @@ export class Service {
   async play(programs: readonly Program[]): Promise<Round> {
     const { database, patienceMs } = this.#setting;
     const ids = programs.map(() => `m${++count}`);
-    const messages = programs.map((program) => ({ program, traces: [] as Trace[] }));
+    let decide: () => void = ignore;
+    const decided = new Promise<void>((resolve) => (decide = resolve));
+    const messages = programs.map((program) => ({ program, traces: [] as Trace[], decided }));
     ids.forEach((id, at) => this.#messages.set(id, messages[at]!));
     const findings: Finding[] = [];
     const kills = programs.some((program) => has(program, "kill"));
@@ -137,6 +143,7 @@ export class Service {
     const delivered = this.#deliver(programs[0]!, ids).then((answers) => (acknowledged = answers));
     if (!(await within(Promise.all([delivered, page.ended]), 4 * patienceMs)))
       findings.push({ kind: "round-hangs" });
+    decide();
     await comesTrue(() => messages.every(({ traces }) => traces.every(({ open }) => open === 0)), patienceMs);
     if (!(await comesTrue(async () => (await database.openTransactions("service")) === 0, patienceMs)))
       findings.push({ kind: "transaction-left-open" });

@@ -6,7 +6,7 @@ import { within } from "../../../src/util/within.ts";
 import { openClient, type Client } from "./clients.ts";
 import { isPossible, type Can } from "./generate.ts";
 import { interpret, Planned, type Trace } from "./interpret.ts";
-import { judge, type Finding } from "./judge.ts";
+import { droppedFlush, judge, type Finding } from "./judge.ts";
 import { has, show, simpler, type Program } from "./program.ts";
 import { comesTrue, isSlow, killing, Service, type Result, type Round, type Setting } from "./service.ts";
 
@@ -24,6 +24,8 @@ export interface Verdict {
 
 /** The errors that tell the user what to change, or name an SQL error that the program has caught. */
 const advice = /Await (?:every|each|the)|Use a savepoint|\(23505\); which caused/;
+
+const timedOut = /The handler took longer/;
 
 const shrinkMs = 5_000;
 const programsAtOnce = 3;
@@ -50,7 +52,7 @@ export class Survey implements AsyncDisposable {
   async abilities(): Promise<Can> {
     const client = await this.#plainClient();
     return (kind, onGlobal) =>
-      !(/^(?:relation|persist|batch|halfway|manual)$/.test(kind) && !(kind in client)) &&
+      !(/^(?:relation|persist|batch|halfway|manual|note)$/.test(kind) && !(kind in client)) &&
       !client.lacks?.(kind, onGlobal);
   }
 
@@ -107,7 +109,12 @@ export class Survey implements AsyncDisposable {
       findings.flatMap(({ kind, limit }) => (limit ? [`${kind} (documented: ${limit})`] : [])),
     );
     const open = findings.filter(({ limit }) => limit === undefined);
-    const isUnclear = refusal !== undefined && !advice.test(refusal);
+    const waitedForFlush =
+      findings.some(({ limit }) => limit === droppedFlush) && timedOut.test(refusal ?? "");
+    const isUnclear = refusal !== undefined && !advice.test(refusal) && !waitedForFlush;
+    // These steps mean nothing without the inbox, so nothing excuses them.
+    if (has(program, "outside", "timer"))
+      return { faults: [...new Set(open.map(({ kind }) => kind))], excused: [...excused] };
     if (open.length > 0 || isUnclear) {
       const own = await this.inOwnTransaction(program);
       for (const { kind } of open)
@@ -143,7 +150,12 @@ export class Survey implements AsyncDisposable {
     let isApplied = false;
     const transaction = client.own(async (db) => {
       const query = (text: string) => client.query(db, text);
-      const unused = { send: ignore, afterCommit: ignore, timeOut: () => Promise.resolve() };
+      const unused = {
+        send: ignore,
+        afterCommit: ignore,
+        timeOut: () => Promise.resolve(),
+        decided: Promise.resolve(),
+      };
       const world = {
         client,
         db,
