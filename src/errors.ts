@@ -71,7 +71,7 @@ const final = {
   "handler-rejected":
     "The handler threw PermanentError or returned quarantine(…). The message is in quarantine.",
   "attempts-exhausted":
-    "The message failed as often, or for as long, as its retry options allow. It is in quarantine.",
+    "The message failed as often, or for as long, as its retry options allow, or someone has given up on it. It is in quarantine.",
   "log-changed":
     "A Kafka topic was deleted and created again, or has lost records that were applied. The message says what to do.",
   crashed:

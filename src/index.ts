@@ -146,6 +146,7 @@ export type {
   WaitingSearchOptions,
 } from "./operate/search-waiting.ts";
 export type { CancelledMatching, CancelMatchingOptions } from "./operate/cancel-matching.ts";
+export type { GivenUp, GiveUpOptions } from "./operate/give-up.ts";
 export type { CancelSearch } from "./operate/plan-cancel.ts";
 export type { QueueFilter } from "./store/queue/queue-name.ts";
 export type { QueueStatus } from "./store/queue/queue-status.ts";

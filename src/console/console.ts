@@ -24,6 +24,7 @@ import { decisions } from "./decisions.ts";
 import { entries } from "./entries.ts";
 import { decideEntry } from "./decide-entry.ts";
 import { entry } from "./entry.ts";
+import { decideGiveUp, giveUpPage } from "./give-up-page.ts";
 import { history } from "./history.ts";
 import { message } from "./message.ts";
 import { overview } from "./overview.ts";
@@ -92,6 +93,7 @@ const pages: Readonly<Record<string, (visit: Visit) => Page | Promise<Page | str
   scheduled,
   cancel: cancelPage,
   "cancel-matching": cancelMatchingPage,
+  "give-up": giveUpPage,
   pause: pausePage,
   try: tryPage,
   retention,
@@ -275,6 +277,7 @@ async function pageOf(visit: Visit, form: URLSearchParams | undefined): Promise<
   if (form !== undefined && path === "pause") return decidePause(visit, form);
   if (form !== undefined && path === "cancel") return decideCancel(visit, form);
   if (form !== undefined && path === "cancel-matching") return decideCancelMatching(visit, form);
+  if (form !== undefined && path === "give-up") return decideGiveUp(visit, form);
   if (form !== undefined && path === "resend") return decideResend(visit, form);
   const page = Object.hasOwn(pages, path) && form === undefined ? pages[path] : undefined;
   return page === undefined

@@ -3,7 +3,7 @@ import { typedFields } from "./selection.ts";
 import type { Visit } from "./visit.ts";
 
 /** The pages whose filters people type. The addresses of the others come from links, which are exact. */
-const withFilters = ["entries", "history", "waiting", "cancel-matching", "resend"];
+const withFilters = ["entries", "history", "waiting", "cancel-matching", "give-up", "resend"];
 
 /** Gives each field of a filter its `meantValue`. Throws `invalid-option` if the address has several values for a field that takes one. */
 export async function readTypedQuery({ store, path, query }: Visit): Promise<void> {

@@ -49,6 +49,7 @@ export async function waiting(visit: Visit): Promise<Page> {
     Object.keys(given).length > 0 &&
     rows.length > 0;
   const hasErrors = rows.some((row) => row.error !== undefined);
+  const mayGiveUp = visit.me.may === "decide" && consumer !== undefined && hasErrors;
   const hasRoutes = rows.some((row) => row.route !== undefined);
   const hasTenants = rows.some((row) => row.tenant !== "");
   const now = (await visit.admin.consumers()).find((one) => one.consumer === consumer);
@@ -74,6 +75,7 @@ ${consumer !== undefined && (await routeTable(visit, consumer, route))}
 ${name !== undefined && waitingFilterForm(visit, place, given)}
 ${page && gapNotes(waitingGaps(page))}
 ${mayCancel && html`<p class="row"><a class="button" href="${link(visit, "cancel-matching", { destination, ...given })}">Cancel all that match…</a></p>`}
+${mayGiveUp && html`<p class="row"><a class="button" href="${link(visit, "give-up", { ...place, ...given })}">Give up on failed messages…</a></p>`}
 ${name !== undefined && rows.length === 0 && html`<section>${next}${none}</section>`}
 ${table({
   heading: next,

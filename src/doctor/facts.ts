@@ -4,6 +4,7 @@ import { ledgerGrowth } from "../store/doctor/ledger-growth.ts";
 import { likelyRenames } from "../store/doctor/likely-renames.ts";
 import { checkDefinitions } from "../store/doctor/lost-definitions.ts";
 import { missingKeys } from "../store/doctor/missing-keys.ts";
+import { missingTypes } from "../store/doctor/missing-types.ts";
 import { oldTransaction } from "../store/doctor/old-transaction.ts";
 import {
   allowsTransactions,
@@ -60,6 +61,7 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     queues: await rowsOf((from) => queueStatus(from, mostCounted + 1)),
     stuck: await rowsOf((from) => findStuck(from, stuckAfterMs)),
     missingKeys: await rowsOf(missingKeys),
+    missingTypes: await rowsOf(missingTypes),
     consumers: await rowsOf(consumerStates),
     pausedParts: await rowsOf(pausedParts),
     traffic: await rowsOf((from) => routeTraffic(from, stuckAfterMs)),

@@ -2,11 +2,13 @@ import { shellWord, showValue } from "../message/show-value.ts";
 import { detourIn } from "../store/many-schemas/detour-name.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import type { ConsumerState } from "../store/consumer-states.ts";
+import type { MissingType } from "../store/doctor/missing-types.ts";
 import type { LastRun } from "../store/replay/last-runs.ts";
 import type { SourceRow } from "../store/sources/list-sources.ts";
 import { countStuck, isOnlyRecipients, type Stuck } from "../store/stuck/stuck.ts";
 import { showDuration } from "../util/duration.ts";
 import { countedPart, ifAny, type Part, type Problem } from "./check.ts";
+import { missingTypeProblem } from "./missing-type-problem.ts";
 import { stalledSources } from "./stalled-sources.ts";
 import { commandsFor, isOfOpenReplay, unfinishedReplays, waitsForReplay } from "./unfinished-replays.ts";
 import { unroutedProblem } from "./unrouted-problem.ts";
@@ -18,6 +20,8 @@ export interface StuckFacts {
   readonly sources?: readonly SourceRow[];
   /** With these, what a replay has left is told apart from a consumer that has stopped. */
   readonly replays?: readonly LastRun[];
+  /** With these, a type that has lost its handler is named. */
+  readonly missingTypes?: readonly MissingType[];
 }
 
 const checkSchedule = "If a schedule calls runDue, check that it still does, and as often as everyMs says.";
@@ -26,13 +30,35 @@ const checkSchedule = "If a schedule calls runDue, check that it still does, and
 export const lifetimeAdvice =
   "Request effects with a lifetimeMs, so that they expire if their recipient stays down.";
 
+/** The advice for failures that use no attempts, and so may last for a day. */
+export const giveUpAdvice =
+  "If messages will never succeed, as with a call that always times out or gets 429, inbox waiting --give-up moves them to quarantine. Only a decision frees a quarantined key.";
+
+/** The command that shows what `giveUpAdvice` would move. */
+export const giveUpCommands = (
+  rows: readonly { readonly consumer: string | undefined }[],
+): readonly string[] =>
+  rows
+    .slice(0, 5)
+    .flatMap(({ consumer }) =>
+      consumer === undefined ? [] : `inbox waiting --consumer ${shellWord(consumer)} --give-up --dry-run`,
+    );
+
 /** Puts into words what `findStuck` has found. Each of its rows belongs to one of these. */
 export const stuckChecks = {
   "replay-unfinished": ({ stuck, replays = [] }) => unfinishedReplays(replays, stuck),
 
-  "handler-missing": ({ stuck, consumers }) => {
+  "handler-missing": ({ stuck, consumers, missingTypes = [] }) => {
     const names = stuck.filter(({ cause }) => cause === "no-handler").map(({ consumer }) => consumer);
-    return unroutedProblem(consumers.flatMap((one) => (names.includes(one.consumer) ? one.unrouted : [])));
+    // During a rolling deployment, an old replica lacks the handler for a moment.
+    const failing = [
+      ...withoutCause(stuck, "attempt"),
+      ...consumers.filter(({ state }) => state === "failing"),
+    ];
+    return joined(
+      missingTypeProblem(missingTypes.filter((row) => failing.some((one) => one.consumer === row.consumer))),
+      unroutedProblem(consumers.flatMap((one) => (names.includes(one.consumer) ? one.unrouted : []))),
+    );
   },
 
   "consumer-stopped": ({ stuck, replays = [] }) => {
@@ -118,8 +144,11 @@ export const stuckChecks = {
       why:
         "They are tried again by themselves. Later ones with the same key may wait behind them." +
         busyIn(rows),
-      fix: "Remove the cause. If it is gone, wait for their next attempt, or add --retry-now to inbox waiting. The console's page Problems shows the errors. A message that blocks its lane is listed only there:",
-      commands: ["inbox console", ...waitingCommands(rows, state)],
+      fix:
+        "Remove the cause. If it is gone, wait for their next attempt, or add --retry-now to inbox waiting. " +
+        (rows.some(({ consumer }) => consumer !== undefined) ? `${giveUpAdvice} ` : "") +
+        "The console's page Problems shows the errors. A message that blocks its lane is listed only there:",
+      commands: ["inbox console", ...waitingCommands(rows, state), ...giveUpCommands(rows)],
     }));
   },
 
@@ -140,6 +169,22 @@ export const stuckChecks = {
       consumers,
     ),
 } satisfies Record<string, (facts: StuckFacts) => Problem | undefined>;
+
+/** Two causes with one code are one finding. */
+function joined(a: Problem | undefined, b: Problem | undefined): Problem | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  const [commands, about] = [
+    [...a.commands!, ...b.commands!],
+    [...a.about!, ...b.about!],
+  ];
+  return {
+    problem: `${a.problem} ${b.problem}`,
+    why: `${a.why} ${b.why}`,
+    fix: `${b.fix} ${a.fix}`,
+    commands,
+    about,
+  };
+}
 
 const withoutCause = (stuck: readonly Stuck[], waitsFor: Stuck["waitsFor"]): readonly Stuck[] =>
   stuck.filter((one) => one.cause === undefined && one.waitsFor === waitsFor);

@@ -4,7 +4,7 @@ import { shellWord, showValue } from "../message/show-value.ts";
 import { partName, partWords, type PausedPart } from "../store/queue/part-pauses.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
 import { countedPart, ifAny, type Check, type Part, type Problem } from "./check.ts";
-import { stuckChecks } from "./stuck-checks.ts";
+import { giveUpAdvice, giveUpCommands, stuckChecks } from "./stuck-checks.ts";
 
 /** What waits, and will not go on by itself. */
 export const workChecks = {
@@ -48,8 +48,12 @@ export const workChecks = {
         why: lackKeys
           ? "A payload key is missing. Messages that wait go on by themselves when the key is back."
           : "Messages that wait go on by themselves when the handler works again. Those in quarantine need a decision.",
-        fix: "The log of the consumer has the errors. So have messages that wait for another attempt, or need a decision:",
-        commands: ["inbox waiting --state scheduled", "inbox quarantine list --groups"],
+        fix: `${lackKeys ? "" : `${giveUpAdvice} `}The log of the consumer has the errors. So have messages that wait for another attempt, or need a decision:`,
+        commands: [
+          "inbox waiting --state scheduled",
+          "inbox quarantine list --groups",
+          ...giveUpCommands(lackKeys ? [] : failing),
+        ],
       }),
     );
   },

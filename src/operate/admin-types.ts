@@ -21,6 +21,7 @@ import type { EffectName } from "./effect-results.ts";
 import type { ErasedMatching, EraseMatchingOptions } from "./erase-matching.ts";
 import type { Explanation, ExplainRequest } from "./explain.ts";
 import type { Found } from "./find.ts";
+import type { GivenUp, GiveUpOptions } from "./give-up.ts";
 import type { RedactionOptions } from "./redact.ts";
 import type { RetentionStatus } from "./retention/retention-status.ts";
 import type { RepairInput } from "./repair-message.ts";
@@ -211,6 +212,11 @@ interface AdminAdditions {
     decider: Decider,
     options: CancelMatchingOptions,
   ): Promise<CancelledMatching>;
+  /**
+   * Moves the failed messages that match to quarantine, as one decision. It never takes an effect, or a message that has not failed or
+   * has asked for a delay. A blocked key stays blocked until you decide about the entry. Rejects with `count-changed` if more than `atMost` match.
+   */
+  giveUp(search: WaitingSearch, decider: Decider, options: GiveUpOptions): Promise<GivenUp>;
   /** The consumers that have the payload of a message or an answer to it, such as an archive. `erase` reaches one consumer a call. */
   keptBy(identity: Identity): Promise<readonly string[]>;
   /** Erases all messages with a text, a key or a tenant, and says what it has left. Rejects with `count-changed` if more than `atMost` match. */

@@ -32,6 +32,7 @@ import { checkedDecider } from "./decider.ts";
 import { eraseMatching } from "./erase-matching.ts";
 import { explain } from "./explain.ts";
 import { find } from "./find.ts";
+import { giveUp } from "./give-up.ts";
 import { createRedaction } from "./redact.ts";
 import { retentionStatus } from "./retention/retention-status.ts";
 import { bodyOf, repairOf, triedMessage, type RepairChecks, type RepairInput } from "./repair-message.ts";
@@ -125,6 +126,7 @@ export function adminWith(
     resend: (filter, decider, options) => resend(store, { filter, options }, decider),
     cancelMatching: (search, decider, options) =>
       cancelMatching({ store, redaction }, { search, options }, decider),
+    giveUp: (search, decider, options) => giveUp({ store, redaction }, { search, options }, decider),
     async retryNow(filter, decider) {
       // It may be given to `map`, or to another function that passes more arguments.
       const checked = typeof decider === "object" ? checkedDecider(decider) : unnamed;

@@ -2,17 +2,12 @@ import { Option, type Command } from "commander";
 import { holdingPauses, pauseEnd } from "../../operate/holding-pauses.ts";
 import { ifAllowed } from "../../operate/show-history.ts";
 import { createRedaction } from "../../operate/redact.ts";
-import {
-  searchWaiting,
-  waitingGaps,
-  withPreviews,
-  type WaitingSearch,
-} from "../../operate/search-waiting.ts";
+import { searchWaiting, waitingGaps, withPreviews } from "../../operate/search-waiting.ts";
 import { postgres } from "../../store/postgres.ts";
 import { countDelayed, type WaitingFilter, type WaitingRow } from "../../store/queue/list-waiting.ts";
 import { queueOf } from "../../store/queue/queue-name.ts";
 import { groupBy } from "../../util/group-by.ts";
-import { storeCommand, systemUser, withStore, type Opened, type StoreOptions } from "../command.ts";
+import { storeCommand, systemUser, withStore, type Opened } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { wholeNumber } from "../flags/options.ts";
@@ -21,11 +16,11 @@ import { addWaitingFilter, searchOf } from "../flags/waiting-filter.ts";
 import { cell, counted } from "../output/table.ts";
 import { printWaiting } from "../output/waiting-rows.ts";
 import { adviser } from "../output/with-module.ts";
+import { giveUpWaiting, type GiveUpFlags } from "./waiting-give-up.ts";
 
-interface Options extends WaitingSearch, StoreOptions {
+interface Options extends GiveUpFlags {
   readonly retryNow?: true;
-  readonly why?: string;
-  readonly by?: string;
+  readonly giveUp?: true;
   readonly limit: number;
   readonly after?: string;
 }
@@ -48,20 +43,28 @@ With --destination, --retry-now also ends the backoff after the destination's
 failures. With --tenant, the backoffs of other tenants' recipients stay. A pause
 ends only with "inbox resume".
 
+--give-up moves the failed messages that match to quarantine, and is recorded as
+a decision. It never takes an effect, or a message that has not failed or has
+asked for a delay. A blocked key stays blocked until you retry, repair or
+discard the entry. If you interrupt the command, run it again.
+
 Examples:
   $ inbox waiting --consumer accounting
   $ inbox waiting --route refunds
   $ inbox waiting --destination email --text "owe NaN"
   $ inbox waiting order-17 --retry-now
   $ inbox waiting --destination email --code destination-failed --retry-now
+  $ inbox waiting --type customer.updated --give-up --dry-run
+  $ inbox waiting --type customer.updated --give-up --at-most 2 --why rollback
 
-Exit code 1: the message to retry is not scheduled.`;
+Exit code 1: the message to retry is not scheduled.
+Exit code 3: --give-up has left a running message, or could not search one.`;
 
 /** `inbox waiting`: what is stored and not processed yet. */
 export const waitingCommand = (io: Io): Command =>
   addWaitingFilter(
     addQueueOptions(
-      storeCommand("waiting", "list waiting messages and effects, or retry them now", notes),
+      storeCommand("waiting", "list waiting messages and effects, retry them now, or give up", notes),
     ).addOption(routeFilter()),
   )
     .argument("[id]", "only the message or effect with this id")
@@ -72,12 +75,27 @@ export const waitingCommand = (io: Io): Command =>
         "until",
       ]),
     )
-    .option("--why <reason>", "with --retry-now: the reason to record")
-    .option("--by <name>", "with --retry-now: the name to record (default: your system user name)")
+    .addOption(
+      new Option("--give-up", "move the failed messages that match to quarantine").conflicts([
+        "retryNow",
+        "limit",
+        "after",
+      ]),
+    )
+    .option("--dry-run", "with --give-up: count the messages, and change nothing")
+    .option("--at-most <n>", "with --give-up: change nothing if more messages match", wholeNumber(0, 1e12))
+    .option("--why <reason>", "with --retry-now or --give-up: the reason to record")
+    .option(
+      "--by <name>",
+      "with --retry-now or --give-up: the name to record (default: your system user name)",
+    )
     .option("--limit <n>", "the maximum number of lines to print", wholeNumber(1, 1_000), 100)
     .option("--after <position>", "continue after this position")
     .action((messageId: string | undefined, options: Options) =>
       withStore(io, options, async (opened) => {
+        if (options.giveUp) return giveUpWaiting(io, opened, { ...options, messageId });
+        if ((options.dryRun ?? options.atMost) !== undefined)
+          throw new UsageError("--dry-run and --at-most need --give-up. Nothing was changed.");
         const { admin, store } = opened;
         const { consumer, destination, route, state, producer, tenant, key, type, code } = options;
         const { json } = options;

@@ -142,6 +142,7 @@ export function doneCount({ kind, subject, matched, done }: Decision): number | 
   // `done` only counts entries of quarantine, and a metric adds it up.
   if (kind === "cancel") return typeof subject["cancelled"] === "number" ? subject["cancelled"] : 1;
   if (kind === "resend") return Number(subject["queued"]);
+  if (kind === "give-up") return Number(subject["quarantined"]);
   if (typeof subject["appliedFromHistory"] === "number") return subject["appliedFromHistory"];
   if (typeof subject["retriedNow"] === "number") return subject["retriedNow"];
   return matched === 0 && subject["progress"] === undefined ? undefined : done;
@@ -162,6 +163,8 @@ export function leftCount({ kind, subject, matched, done, finishedAt }: Decision
   if (kind === "cancel" && typeof subject["matched"] === "number")
     return cancelAnswers.reduce((left, answer) => left - Number(subject[answer] ?? 0), subject["matched"]);
   if (kind === "resend") return Number(subject["matched"]) - Number(subject["queued"]);
+  if (kind === "give-up")
+    return Number(subject["matched"]) - Number(subject["quarantined"]) - Number(subject["changed"] ?? 0);
   return finishedAt === undefined ? matched - done : 0;
 }
 

@@ -35,7 +35,7 @@ export interface QuarantineInsert extends Pick<
   /** Failed attempts that counted. */
   readonly attempts: number;
   /** Where it was pending: it leaves there in the same transaction, and keeps its place in the order of arrival. */
-  readonly pending?: InHand | undefined;
+  readonly pending?: InHand | LockedRow | undefined;
   /** Where it comes from a log with a cursor, which moves past it in the same transaction. */
   readonly position?: RecordPosition | undefined;
   /** Whether later messages of its key wait for the decision. */
@@ -46,6 +46,12 @@ export interface QuarantineInsert extends Pick<
   readonly deliveryFingerprint?: string | undefined;
   /** The entry of a delivery that was read again, and when that first failed. */
   readonly previous?: Pick<Earlier, "id" | "failedAt"> | undefined;
+}
+
+/** A waiting message that the transaction has locked without a lease, and whose payload it has not read. */
+interface LockedRow {
+  readonly position: string;
+  readonly payloadBytes: number;
 }
 
 /**
@@ -153,7 +159,8 @@ export async function quarantining(
   const shape = await sealer.sealText(errorShape(entry.code, text).shape);
 
   return async (connection) => {
-    if (pending !== undefined && !(await hold(connection, consumer, pending))) return "gone";
+    if (pending !== undefined && "lease" in pending && !(await hold(connection, consumer, pending)))
+      return "gone";
     if (record !== undefined) {
       if ((await lockRecord(connection, consumer, record)) === "passed") return undone("already-applied");
       passRecord(connection, consumer, record);
@@ -168,7 +175,8 @@ export async function quarantining(
     const type = entry.type === undefined ? undefined : safeText(entry.type, labelLimit);
     const rawIdentity = identity ? undefined : safeJson(entry.rawIdentity, rawIdentityLimit);
     const who = [identity?.digest, identity?.tenant, identity?.producer, identity?.id, rawIdentity];
-    const what = [key, type, entry.payload?.byteLength ?? 0, fingerprint.digest, fingerprint.mode];
+    const bytes = pending && "payloadBytes" in pending ? pending.payloadBytes : entry.payload?.byteLength;
+    const what = [key, type, bytes ?? 0, fingerprint.digest, fingerprint.mode];
     const why = [code, error, shape, errorShape(code, text).group, attempts, name.handlerVersion];
     const [earlier] =
       identity === undefined || code === "payload-conflict"

@@ -147,6 +147,17 @@ select ((select count(*) from inbox.waiting w where ${matchesFilter})
 /** Whether a scheduled row `w` is an effect that waits for its `delayMs`. A `retryIn` needs no such care: its handler runs, and may ask again. */
 export const isDelayed = `(w.last_code is null and starts_with(w.queue, '>') and w.due_at is distinct from w.put_off_until)`;
 
+/**
+ * Whether a row `w` is a message that waits for another attempt after a failure. With the excluded codes, its handler has asked for a
+ * delay, or has not run to its end. A retry from quarantine leaves the old failure in the row, so that must not count.
+ */
+export const hasFailed = `(
+       w.state || '' in ('ready', 'scheduled') and not starts_with(w.queue, '>')
+   and w.last_code <> all ('{handler-deferred,busy,interrupted,lease-lost}')
+   and not exists (select from inbox.quarantine q
+                    where ((q.digest = w.digest and q.status || '' = 'retried') or q.repaired_digest = w.digest)
+                      and q.decided_at >= w.last_failed_at offset 0))`;
+
 /** Whether only one row matches. */
 const namesOneSql = `
 select count(*) = 1 from (select from inbox.waiting w where ${matchesFilter} limit 2) w`;

@@ -6,6 +6,7 @@ import { storedBody, type Body, type BodyRow } from "../sealer.ts";
 import {
   bundledSql,
   filterValues,
+  hasFailed,
   matchesFields,
   waitingColumns,
   type WaitingFilter,
@@ -57,11 +58,12 @@ select (max(s.position) filter (where s.total - s.bytes < ${stepBytes}))::text a
 const rowsSql = `
 select ${storedColumns}
   from (select w.position, w.state, w.queue, w.source, w.tenant, w.producer, w.message_id, w.message_key, w.message_type, w.stored_at,
-               w.digest, w.headers, w.payload, w.attempts, w.deferrals, w.due_at, w.held_until, w.expires_at, w.last_code, w.last_error, w.payload_key_id
+               w.digest, w.headers, w.payload, w.attempts, w.deferrals, w.due_at, w.held_until, w.expires_at, w.last_code, w.last_error, w.payload_key_id,
+               w.last_failed_at
           from inbox.waiting w
         union all
         select b.position + e.n - 1, 'ready', b.queue, '', e.tenant, e.producer, e.id, e.key, e.type, b.requested_at,
-               inbox.digest_of(b.queue, e.tenant, e.producer, e.id), e.headers, decode(e.payload, 'base64'), 0, 0, null, null, null, null, null, null
+               inbox.digest_of(b.queue, e.tenant, e.producer, e.id), e.headers, decode(e.payload, 'base64'), 0, 0, null, null, null, null, null, null, null
           from inbox.effect_bundle b
          cross join unnest(b.tenants::text[], b.producers::text[], b.ids::text[], b.keys::text[], b.types::text[], b.headers::text[], b.payloads::text[])
                with ordinality as e (tenant, producer, id, key, type, headers, payload, n)
@@ -72,6 +74,7 @@ select ${storedColumns}
    and (w.state || '' in ('ready', 'scheduled', 'behind') or $13::boolean and w.state = 'quarantined')
    and ($14::text is null or w.stored_at >= $14::text::timestamptz)
    and ($15::text is null or w.stored_at < $15::text::timestamptz)
+   and (not $16::boolean or ${hasFailed})
  order by w.position`;
 
 /** One step of a scan. `next`: the position up to which it has looked, or `undefined` at the end. */
@@ -87,14 +90,15 @@ export async function* scanWaiting(
   {
     after = "-1",
     quarantined = false,
-  }: { readonly after?: string | undefined; readonly quarantined?: boolean },
+    onlyFailed = false,
+  }: { readonly after?: string | undefined; readonly quarantined?: boolean; readonly onlyFailed?: boolean },
 ): AsyncGenerator<WaitingStep> {
   const values = await filterValues(store, filter);
   const [queue] = values;
   const bundled =
     queue === undefined ? await query<{ readonly queue: string }>(store, bundledSql, [queue]) : [{ queue }];
   const queues = textArray(bundled.map((one) => one.queue));
-  const rest = [queues, quarantined, filter.since?.toISOString(), filter.until?.toISOString()];
+  const rest = [queues, quarantined, filter.since?.toISOString(), filter.until?.toISOString(), onlyFailed];
   for (let from = after; ;) {
     const [step] = await queryByIndex<{ readonly end?: string; readonly isLast: boolean }>(store, stepSql, [
       from,

@@ -126,7 +126,7 @@ create table inbox.decision (
   keeps_decisions boolean not null default false,
   -- For an erasure. False: a release before 0.10.0 ran it, and did not erase from the histories of destinations.
   knows_effect_history boolean not null default false,
-  constraint decision_kind CHECK (kind = ANY (ARRAY['retry'::text, 'apply'::text, 'repair'::text, 'discard'::text, 'purge'::text, 'window'::text, 'erase'::text, 'retire'::text, 'retire-source'::text, 'pause'::text, 'resume'::text, 'cancel'::text, 'pause-route'::text, 'resume-route'::text, 'pause-destination'::text, 'resume-destination'::text, 'resend'::text])),
+  constraint decision_kind CHECK (kind = ANY (ARRAY['retry'::text, 'apply'::text, 'repair'::text, 'discard'::text, 'purge'::text, 'window'::text, 'erase'::text, 'retire'::text, 'retire-source'::text, 'pause'::text, 'resume'::text, 'cancel'::text, 'pause-route'::text, 'resume-route'::text, 'pause-destination'::text, 'resume-destination'::text, 'resend'::text, 'give-up'::text])),
   constraint decision_pkey PRIMARY KEY (id)
 );
 CREATE INDEX decision_part_pause ON inbox.decision USING btree (queue, COALESCE((subject ->> 'route'::text), ''::text), id) WHERE (kind = ANY (ARRAY['pause-route'::text, 'resume-route'::text, 'pause-destination'::text, 'resume-destination'::text]));

@@ -26,6 +26,15 @@ const consumer = "routed";
 const takeNothing = "'00000000-0000-0000-0000-000000000001', 1000, 64, 10, 1000, '{}', '{}', null";
 
 export const routeOperations: Operations = {
+  "give up on a failed message": async ({ inboxWith, admin }) => {
+    const consumer = "given-up";
+    const inbox = inboxWith({ consumer, retry: { delayMs: 3_600_000, maxDelayMs: 3_600_000 } });
+    await inbox.accept({ producer: "shop", id: "1", key: "k", payload: "1" });
+    const working = inbox.work(() => Promise.reject(new Error("not now")));
+    await until(() => admin.countWaiting({ consumer, state: "scheduled" }));
+    await working.stop();
+    return (await admin.giveUp({ consumer }, { by: "ann", why: "a test" }, { atMost: 1 })).quarantined;
+  },
   "take the messages of one source": async ({ inboxWith, admin, store }) => {
     const inbox = inboxWith({ consumer });
     for (const source of ["a", "b"])

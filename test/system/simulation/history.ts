@@ -58,6 +58,7 @@ const placed = [
   "pause-parts",
   "rekey",
   "resend",
+  "give-up-waiting",
 ] as const;
 
 export type StepKind = keyof typeof weights | (typeof placed)[number];
@@ -158,6 +159,8 @@ export function planOf(seed: number, release: ReleaseName): Plan {
   // It comes last, so the steps before it stay as they were.
   if (setup.declared && setup.relay === "service" && randomFor(seed, "pause-parts").chance(0.25))
     kinds.push("pause-parts");
+  if (release === "src" && setup.from === undefined && kinds.includes("handler"))
+    kinds.push("give-up-waiting");
   if (setup.encrypted && release === "src" && setup.from === undefined) kinds.push("rekey");
   if (setup.sentHistory === true) kinds.push("resend");
   return { seed, release, setup, steps: stepsOf(kinds, seed) };

@@ -6,6 +6,7 @@ import { checkGrowth } from "../oracle/cost.ts";
 import { checkResent } from "../oracle/sent-history.ts";
 import { correct, killCorrection } from "../world/corrections.ts";
 import { askForErasure, erase, eraseAll } from "../world/erasures.ts";
+import { checkGivenUp, giveUp, sendHopeless } from "../world/give-up.ts";
 import type { Run } from "../world/journal.ts";
 import { restoreService, sendToBrokenType, sendToDownService } from "../world/partial-failures.ts";
 import { rekey, retireKey } from "../world/rekey.ts";
@@ -132,6 +133,14 @@ export const events = {
     ownCases: ["stripe", "source"],
     heldBackBy: outages,
     ...renewal,
+  },
+  "give-up": {
+    since: "0.12.0",
+    ownCases: ["stripe", "source"],
+    heldBackBy: outages,
+    begin: sendHopeless,
+    command: giveUp,
+    finally: checkGivenUp,
   },
   "failing-destination": {
     needs: ["effects"],

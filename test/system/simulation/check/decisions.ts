@@ -38,6 +38,7 @@ export function checkQuarantined(
     decision,
   } = message;
   const unseen = unseenAttempts(journal, message).length;
+  const isGivenUp = journal.givenUpOn.has(id);
   // docs/advanced/many-schemas.md: the default schema knows only the payloads that it keeps, so a conflict may get there before a copy.
   const isKeptCopy =
     name?.includes("@") === true &&
@@ -51,7 +52,8 @@ export function checkQuarantined(
     "no-identity": role === "nameless",
     malformed: wasUnreadable(journal, message).length > 0,
     "handler-rejected": nature === "poison",
-    "attempts-exhausted": (journal.failed.get(id) ?? 0) + unseen >= (setup.maxElapsedMs ? 1 : maxAttempts),
+    "attempts-exhausted":
+      (journal.failed.get(id) ?? 0) + unseen >= (setup.maxElapsedMs || isGivenUp ? 1 : maxAttempts),
     crashed:
       nature === "deadly" ||
       [falseCrash, crashesOfOthers, oldRelease].some((excuse) => excuse(journal, message).length > 0),
@@ -67,6 +69,7 @@ export function checkQuarantined(
   if (
     code === "attempts-exhausted" &&
     nature === "sound" &&
+    !isGivenUp &&
     unseen + oldRelease(journal, message).length === 0
   )
     journal.exhausted.add(id);

@@ -154,6 +154,8 @@ export class Journal {
   readonly outages = new Set<string>();
   /** The sound messages that went to quarantine because their attempts were used up. */
   readonly exhausted = new Set<string>();
+  /** The messages that went to quarantine while the operator gave up on what had failed. */
+  readonly givenUpOn = new Set<string>();
   /** The processes of the release before the upgrade. Its faults are not judged. */
   readonly oldProcesses = new Set<number>();
   readonly violations: Violation[] = [];

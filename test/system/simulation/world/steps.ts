@@ -8,6 +8,7 @@ import { sendBadMessages } from "./bad-messages.ts";
 import { explain, followAdvice, hurry, rekey } from "./commands.ts";
 import type { Mood } from "./destinations.ts";
 import { freeze, suspend } from "./freeze.ts";
+import { giveUpWaiting } from "./give-up-waiting.ts";
 import { giveUp, takeCopies } from "./giving-up.ts";
 import { sendIgnoredCopies } from "./ignored-copies.ts";
 import { killBroker, killOvertaken, killProcess, killServer } from "./kills.ts";
@@ -108,6 +109,16 @@ export const actions: Readonly<Record<StepKind, Action>> = {
     await sendBurst(world, random, { count: 20, faults: true, keys: "many" });
     await settle(world);
     return decideMany(world, random);
+  },
+
+  async "give-up-waiting"(world, random) {
+    if (!world.upgraded || world.paused) return undefined;
+    await world.ready();
+    const wasBroken = world.broken;
+    if (!wasBroken) setBroken(world, true);
+    const done = await giveUpWaiting(world, random);
+    if (!wasBroken) setBroken(world, false);
+    return done;
   },
 
   async handler(world, random) {
