@@ -35,6 +35,7 @@ interface HandlerLesson extends Lesson {
   readonly hasRefused?: true | undefined;
   readonly types?: TypeTimes | undefined;
   readonly timeouts?: TimeoutTimes | undefined;
+  readonly rateLimits?: TimeoutTimes | undefined;
   readonly misfits?:
     { readonly digests: readonly string[]; readonly first: number; readonly last: number } | undefined;
 }
@@ -57,6 +58,8 @@ export class HandlerBreaker implements Learner {
   hasRefused = false;
   readonly types: WorkingTypes = new WorkingTypes();
   readonly timeouts: RecentTimeouts = new RecentTimeouts();
+  /** The messages that got 429. They are kept apart, so that a vendor's rate limit does not hide a message that times out by itself. */
+  readonly rateLimits: RecentTimeouts = new RecentTimeouts();
 
   /** `longestMs`: after so long, failures count although nothing is applied. */
   constructor(longestMs: number, now = (): number => performance.now(), trustsPast = true) {
@@ -124,17 +127,22 @@ export class HandlerBreaker implements Learner {
       breaker: this.#breaker.state(now),
       misfits: last === -Infinity ? undefined : misfits,
       ...(types && { types, awaitsSuccess: awaitsSuccess(types), timeouts: this.timeouts.times(now) }),
+      ...(types && { rateLimits: this.rateLimits.times(now) }),
     };
     return this.hasRefused ? { ...lesson, hasRefused: true } : lesson;
   }
 
   /** A lasting process would have probed in the meantime. So the time between two processes ends no evidence. */
-  learn({ breaker, misfits, hasRefused, types, timeouts }: HandlerLesson, recalled: Recalled): void {
+  learn(
+    { breaker, misfits, hasRefused, types, timeouts, rateLimits }: HandlerLesson,
+    recalled: Recalled,
+  ): void {
     const { savedAt, replaces } = recalled;
     const now = this.#now();
     this.#breaker.learn(breaker, recalled);
     if (types !== undefined) this.types.learn(types, savedAt);
     this.timeouts.learn(timeouts, savedAt);
+    this.rateLimits.learn(rateLimits, savedAt);
     this.hasRefused = hasRefused ?? (!replaces && this.hasRefused);
     if (replaces) this.#appliedAt = breaker.followsSuccess ? now : -Infinity;
     if (misfits === undefined) return;
@@ -195,16 +203,19 @@ export class HandlerBreakers {
   }
 
   /**
-   * Notes that a call has timed out. Resolves with when a message of its type was last applied, in any process. `-Infinity`: never, or
-   * another message has timed out too.
+   * Notes that a call has timed out or got 429. Resolves with when a message of its type was last applied, in any process. `-Infinity`:
+   * never, or another message has failed in the same way.
    */
-  async timedOut({ source, digest, message: { type = "" } }: Item): Promise<number> {
-    const { types, timeouts } = this.of(source);
+  async callFailed(
+    { source, digest, message: { type = "" } }: Item,
+    among: "timeouts" | "rateLimits",
+  ): Promise<number> {
+    const { types, [among]: recent } = this.of(source);
     types.timedOut(type, performance.now());
-    timeouts.note(digest, performance.now());
+    recent.note(digest, performance.now());
     this.memory.note(source, "failed", ignore);
     await this.memory.sync();
-    return timeouts.isLone(digest, performance.now()) ? types.appliedAt(type) : -Infinity;
+    return recent.isLone(digest, performance.now()) ? types.appliedAt(type) : -Infinity;
   }
 
   /** Whether a failure must not use up an attempt. Sources share their tables, so a quiet one believes a busy one about those. */

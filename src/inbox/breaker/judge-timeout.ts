@@ -1,4 +1,5 @@
 import { recordLoneTimeout, sinceFirstTimeout } from "../../store/queue/lone-timeouts.ts";
+import { waitsInLane } from "../failure/blocked-keys.ts";
 import type { Failure } from "../failure/failure-policy.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -13,13 +14,23 @@ const freeTimeouts = 12;
 /**
  * Decides whether a call that has timed out uses an attempt. The call may have been billed, so a stated `maxAttempts` covers it, and
  * a stated `maxElapsedMs` ends it. Otherwise it counts as an outage, unless only this message keeps timing out while others of its type
- * succeed. Rejects if the store does.
+ * succeed. The same holds for 429, unless the message is stored. Rejects if the store does.
  */
-export async function judgeTimeout(context: LaneContext, item: Item, failure: Failure): Promise<Failure> {
+export async function judgeTimeout(
+  context: LaneContext,
+  item: Item,
+  { failure, kind }: { readonly failure: Failure; readonly kind: "timeout" | "rate-limit" },
+): Promise<Failure> {
   const { store, name, settings, breakers } = context;
   if (settings.retry.hasStatedAttempts) return { ...failure, counts: true };
   const { digest, producer } = item;
-  const appliedAgoMs = performance.now() - (await breakers.timedOut(item));
+  // One shop's quota looks like a lone 429, and may last for hours. A stored message can wait for that, and its retries end by themselves.
+  if (kind === "rate-limit" && waitsInQueue(context, item)) {
+    breakers.of(item.source).rateLimits.note(digest, performance.now());
+    return judgeElapsed(context, item, failure);
+  }
+  const appliedAt = await breakers.callFailed(item, kind === "timeout" ? "timeouts" : "rateLimits");
+  const appliedAgoMs = performance.now() - appliedAt;
   const inTime = await judgeElapsed(context, item, failure);
   if (inTime !== failure) return inTime;
   if (appliedAgoMs === Infinity) return failure;
@@ -27,11 +38,16 @@ export async function judgeTimeout(context: LaneContext, item: Item, failure: Fa
   return timeouts > freeTimeouts ? { ...failure, counts: true, isProvenOwn: true } : failure;
 }
 
+/** Whether a failed message is in the waiting queue, or is about to be stored there. */
+const waitsInQueue = ({ failures, settings }: LaneContext, item: Item): boolean =>
+  item.pending !== undefined ||
+  (failures.keepsMessages ? !waitsInLane(settings, item) : item.request?.isInHand === true);
+
 /**
  * Ends the retries of a timeout or of 429 at a stated `maxElapsedMs`, although they use no attempts. As with any error, that does not
  * apply while nearly every message fails. Rejects if the store does.
  */
-export async function judgeElapsed(context: LaneContext, item: Item, failure: Failure): Promise<Failure> {
+async function judgeElapsed(context: LaneContext, item: Item, failure: Failure): Promise<Failure> {
   const { store, name, settings } = context;
   const { maxElapsedMs } = settings.retry.counted;
   if (maxElapsedMs === Infinity) return failure;

@@ -42,3 +42,7 @@ export const parksKey = ({ failures, settings }: LaneContext, item: Item): boole
 /** What happens to later messages with the item's key if this one fails. */
 export const orderAfter = (settings: InboxSettings, item: Item): Order =>
   isPassedAfterFailure(settings, item) ? "skip" : settings.order;
+
+/** Whether a worker retries a failed message in its lane, in place of putting it off in the waiting queue. */
+export const waitsInLane = (settings: InboxSettings, item: Item): boolean =>
+  orderAfter(settings, item) === "block" && item.message.key !== undefined;

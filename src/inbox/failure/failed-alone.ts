@@ -1,7 +1,7 @@
 import { InboxError, PermanentError } from "../../errors.ts";
 import { listened, publish } from "../../observe/events.ts";
 import { reasonOf } from "../../observe/reason.ts";
-import { judgeElapsed, judgeTimeout } from "../breaker/judge-timeout.ts";
+import { judgeTimeout } from "../breaker/judge-timeout.ts";
 import { claimingById, freeIdOf } from "../claim/claiming.ts";
 import { settleKnown } from "../claim/settle-known.ts";
 import { asError, isStoreAway, type ErrorKind } from "./classify-error.ts";
@@ -90,8 +90,8 @@ async function runsAgain(context: LaneContext, item: Item, { thrown, kind }: Thr
     return false;
   }
   try {
-    if (kind === "timeout") failure = await judgeTimeout(context, item, failure);
-    if (kind === "rate-limit") failure = await judgeElapsed(context, item, failure);
+    if (kind === "timeout" || kind === "rate-limit")
+      failure = await judgeTimeout(context, item, { failure, kind });
     const isOver = failure.isOutOfTime === true && item.pending?.run?.excuses("failure") !== true;
     if (!failure.permanent && !isOver) return await context.failures.failed(context, item, failure);
     const { attempts } = await countFailure(context, item, failure);

@@ -1,12 +1,13 @@
 import { hasCode } from "../../errors.ts";
+import { showValue } from "../../message/show-value.ts";
 import { KeyHeld } from "../../store/transaction/key-locks.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import type { Stash } from "./stash.ts";
-import { leave, orderAfter, withoutBlocked } from "./blocked-keys.ts";
-import type { FailurePolicy, TryLater } from "./failure-policy.ts";
 import { RunningElsewhereError } from "./not-at-fault.ts";
+import { leave, waitsInLane, withoutBlocked } from "./blocked-keys.ts";
+import { causeOf, type Failure, type FailurePolicy, type TryLater } from "./failure-policy.ts";
 import { noteBusy } from "./note-busy.ts";
 import { putOff } from "./put-off.ts";
 import { quarantineDoubtful } from "./quarantine-doubtful.ts";
@@ -26,6 +27,8 @@ export interface Keeper {
   readonly onStored?: (item: Item, error: Error) => void;
   /** Whether the worker ends when its messages are done. It then does not wait for a broken handler to be mended. */
   readonly isEnding?: () => boolean;
+  /** Whether the worker belongs to the run of a source. */
+  readonly isRun?: boolean;
   /** Whether the worker belongs to a scheduled call. */
   readonly isScheduled?: boolean;
   /** Whether the source is paused. It resumes only when the lanes have given back its messages, so no lane may wait. */
@@ -52,9 +55,10 @@ export const keepMessages = (keeper: Keeper): FailurePolicy => ({
     else settle(context, item, answer);
   },
   async failed(context, item, thrown) {
-    const failure = keeper.isEnding?.() === true ? thrown : spareIfAllFail(context, item, thrown);
-    if (orderAfter(context.settings, item) === "block" && item.message.key !== undefined)
-      return waitInLane(keeper, context, { item, failure });
+    const isEnding = keeper.isEnding?.() === true;
+    const failure = isEnding ? thrown : spareIfAllFail(context, item, thrown);
+    if (isEnding && keeper.isRun === true) sayWhatRunWaitsFor(context, item, failure);
+    if (waitsInLane(context.settings, item)) return waitInLane(keeper, context, { item, failure });
     const answer = await putOff(context, item, { ...failure, isScheduled: keeper.isScheduled });
     const { error } = failure;
     if (answer.kind === "stored") {
@@ -66,6 +70,15 @@ export const keepMessages = (keeper: Keeper): FailurePolicy => ({
     return false;
   },
 });
+
+/** An import that retries without using attempts looks as if it hung. The first two failures are left out, because most outages are short. */
+function sayWhatRunWaitsFor({ settings: { log } }: LaneContext, item: Item, failure: Failure): void {
+  if (causeOf(failure) !== "outside" || Math.max(item.deferrals, item.pending?.deferrals ?? 0) < 2) return;
+  const text =
+    `This run cannot end while message ${showValue(item.id)} keeps failing (${log.textOf(failure.error)}). That counts as an outage, ` +
+    "and is retried for about a day. You can stop the run, and repeat it later. To give up on timeouts and 429 sooner, set retry.maxElapsedMs.";
+  log.repeated("warn", "run-waits", text);
+}
 
 /**
  * Whether later messages must wait for this one. Records of a log are applied strictly in order; if another

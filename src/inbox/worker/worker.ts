@@ -183,6 +183,7 @@ export function createWorker({
       stopping: stopping.signal,
       stash,
       isEnding,
+      isRun: router.isRun,
       isScheduled: call !== undefined,
       givesBack,
       soon: (delayMs) => feed.soon(delayMs),
