@@ -9,36 +9,56 @@ const longestMs = 5_000;
 interface Held {
   readonly at: number;
   readonly bytes: number;
+  readonly route: object;
+  /** Whether it came while the limit was reached, and so takes a part of the reserve. */
+  readonly isReserved: boolean;
   holders: number;
 }
 
-/** Counts the memory of the webhooks that are neither applied nor stored yet. */
+const bytesOf = (one: Received): number =>
+  requestBytes + 2 * (isRejected(one) ? 0 : (one.bytes?.byteLength ?? 0));
+
+/**
+ * Counts the memory of the webhooks that are neither applied nor stored yet. One slow route can fill the limit, so half as much again is in
+ * reserve for the routes that hold little.
+ */
 export class HeldWebhooks {
   readonly #mostBytes: number;
   readonly #now: () => number;
   /** Oldest first. */
   readonly #held = new Map<Received, Held>();
+  readonly #bytesOfRoutes = new WeakMap<object, number>();
   #bytes = 0;
+  #reservedBytes = 0;
 
   constructor(mostBytes: number, now = (): number => performance.now()) {
     this.#mostBytes = mostBytes;
     this.#now = now;
   }
 
-  /** Whether new requests must be refused. */
+  /** Whether new requests must fit into the reserve. */
   get isFull(): boolean {
     return this.#bytes >= this.#mostBytes && this.#now() - this.#held.values().next().value!.at >= longestMs;
   }
 
-  /** Counts the webhooks of a request until the returned function is called. One that has several holders counts once. */
-  hold(all: readonly Received[]): () => void {
+  /**
+   * Whether a request must be refused. A route may hold half of what is left of the reserve. So further slow routes leave room for the next
+   * one, and no number of routes can exceed the reserve.
+   */
+  refuses(all: readonly Received[], route: object): boolean {
+    if (!this.isFull) return false;
+    const wanted = all.reduce((sum, one) => sum + bytesOf(one), this.#bytesOfRoutes.get(route) ?? 0);
+    return 2 * wanted > this.#mostBytes / 2 - this.#reservedBytes;
+  }
+
+  /** Counts the webhooks of a request until the returned function is called. One that has several holders counts once, for the first one's route. */
+  hold(all: readonly Received[], route: object = this): () => void {
     for (const one of all) {
       let held = this.#held.get(one);
       if (held === undefined) {
-        const bodyBytes = isRejected(one) ? 0 : (one.bytes?.byteLength ?? 0);
-        held = { at: this.#now(), bytes: requestBytes + 2 * bodyBytes, holders: 0 };
+        held = { at: this.#now(), bytes: bytesOf(one), route, isReserved: this.isFull, holders: 0 };
         this.#held.set(one, held);
-        this.#bytes += held.bytes;
+        this.#count(held, held.bytes);
       }
       held.holders++;
     }
@@ -49,7 +69,13 @@ export class HeldWebhooks {
     const held = this.#held.get(one)!;
     if (--held.holders > 0) return;
     this.#held.delete(one);
-    this.#bytes -= held.bytes;
+    this.#count(held, -held.bytes);
+  }
+
+  #count({ route, isReserved }: Held, bytes: number): void {
+    this.#bytes += bytes;
+    if (isReserved) this.#reservedBytes += bytes;
+    this.#bytesOfRoutes.set(route, (this.#bytesOfRoutes.get(route) ?? 0) + bytes);
   }
 }
 
