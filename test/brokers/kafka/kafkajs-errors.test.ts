@@ -9,7 +9,7 @@ const { KafkaJSNonRetriableError } = require("kafkajs") as {
   KafkaJSNonRetriableError: new (error: unknown, options: object) => Error;
 };
 
-test("a request to a broker that kafkajs has not connected yet restarts the client, and does not end the source", async () => {
+test("kafkajs's error for a broker that is not connected yet counts as passing, also when it is wrapped", async () => {
   const broker = new Broker({ connectionPool: {}, logger: { namespace: () => ({}) } });
   const cause = await broker.metadata().catch((error: unknown) => error);
   assert.match(String(cause), /not connected/);
