@@ -160,9 +160,14 @@ export const queryByIndex = queryAfter("set local enable_seqscan = off", byIndex
 
 /**
  * Runs one statement whose `order by` selects an index. On a table that it takes for empty, PostgreSQL could read all of another index
- * instead, and sort the rows.
+ * instead, and sort the rows. `enable_sort` does not cover the incremental sort that follows an index with the same first column.
  */
-export const queryWithoutSort = queryAfter("select set_config('enable_sort', 'off', true)");
+export const queryWithoutSort = queryAfter(
+  "select set_config('enable_sort', 'off', true), set_config('enable_incremental_sort', 'off', true)",
+);
+
+/** The same for a statement whose index gives only the first columns of its order. An incremental sort lets it stop at its limit. */
+export const queryWithoutFullSort = queryAfter("select set_config('enable_sort', 'off', true)");
 
 /**
  * Runs `work` in a transaction. Resolves with its answer once that is committed. If the answer is `undone(value)`, the

@@ -1,4 +1,4 @@
-import { queryWithoutSort, type StoreCore } from "../connection.ts";
+import { queryWithoutFullSort, type StoreCore } from "../connection.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { waitingColumns, type WaitingRow } from "../queue/list-waiting.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
@@ -27,5 +27,5 @@ export async function listScheduled(
   { after = "", limit }: { readonly after?: string | undefined; readonly limit: number },
 ): Promise<readonly WaitingRow[]> {
   const values = [comparable(destinationQueue(destination)), isRowId(after) ? after : undefined, limit];
-  return openErrors(store, await queryWithoutSort<WaitingRow>(store, scheduledSql, values));
+  return openErrors(store, await queryWithoutFullSort<WaitingRow>(store, scheduledSql, values));
 }

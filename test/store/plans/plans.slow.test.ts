@@ -29,9 +29,6 @@ const exempt = [
   /^(?:effects\/(?:cancel-many|effect-results|list-scheduled)|ledger-figures|sources\/retire-source)\.ts/,
 ];
 
-/** That statement reads all open entries of a queue on purpose. This index has the same entries as `quarantine_list`, and the planner may take either. */
-const equalScan = "queue/stored-sources.ts: Index Scan of quarantine_group ((queue >= $1) AND (queue <= $1))";
-
 /** These operations change or show every row, so they run only on the empty tables. */
 const ofAllRows = [
   "search what waits",
@@ -138,7 +135,6 @@ for (const [driver, truncate] of [
       await play(ofAllRows);
       for (const operation of Object.values(burstOperations)) await operation(place);
 
-      faults.delete(equalScan);
       assert.deepEqual([...faults].sort(), []);
       for (const name of [
         "claim_one",
