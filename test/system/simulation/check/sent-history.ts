@@ -1,4 +1,4 @@
-import { effectName } from "../world/journal.ts";
+import { effectName, type Journal } from "../world/journal.ts";
 import type { World } from "../world/world.ts";
 import type { View } from "./view.ts";
 
@@ -11,6 +11,19 @@ export async function sentHistory({ database }: World): Promise<Row[]> {
                    from ${schema}.inbox_history where consumer like '>%'`,
   );
   return (await database.pool.query<Row>(selects.join(" union all "))).rows;
+}
+
+/** Returns the outcomes that the history may have for an effect that has ended with this result. */
+function endsOf({ changes }: Journal, name: string, result: string): readonly string[] {
+  if (result !== "expired" && result !== "ambiguous") return [result];
+  // A replacement that is answered with "cancelled" promises that the effect is never sent.
+  const takenBack = changes.filter(
+    ({ effect, kind, answer }) =>
+      effectName(effect) === name && (kind === "cancel" || answer === "cancelled"),
+  );
+  if (takenBack.some(({ isBefore0110 }) => isBefore0110 !== true)) return ["cancelled"];
+  // docs/operations/resending.md: an older schema ignores a late cancellation, and "ambiguous" does not tell whether it was late.
+  return takenBack.length > 0 && result === "ambiguous" ? ["cancelled", "expired"] : ["expired"];
 }
 
 /**
@@ -31,15 +44,7 @@ export function checkSentHistory(
       )
       .map((row) => row.outcome)
       .join();
-    // docs/operations/resending.md: the history records a cancellation that comes after the expiry.
-    const isTakenBack = journal.changes.some(
-      (change) => effectName(change.effect) === effectName(effect) && change.answer !== "replaced",
-    );
-    const truths: readonly string[] = isOpen
-      ? [""]
-      : outcome === "ambiguous" || (outcome === "expired" && isTakenBack)
-        ? ["cancelled", "expired"]
-        : [outcome];
+    const truths = isOpen ? [""] : endsOf(journal, effectName(effect), outcome);
     journal.expect(
       "a destination's history has each ended effect once, with its outcome",
       truths.includes(kept),

@@ -51,6 +51,12 @@ async function cancelSome(
 
 const isOpen = ({ outcome }: Owed): boolean => outcome === "waiting" || outcome === "quarantined";
 
+/** Whether a tenant's schema lacks the function that records a cancellation after the expiry. */
+async function hasOlderSchema({ database, name }: World, tenant: string): Promise<boolean> {
+  const lacks = "select where to_regproc($1) is null";
+  return (await database.pool.query(lacks, [`${schemaOf(name, tenant)}.cancel_expired`])).rows.length > 0;
+}
+
 /** An operator's filter. It fits one effect, so that the counts tell the answer for that effect. */
 async function cancelByFilter(world: World, { effect, key, name }: Owed): Promise<void> {
   const { journal } = world;
@@ -67,7 +73,7 @@ async function cancelByFilter(world: World, { effect, key, name }: Owed): Promis
   );
   journal.note(`cancel ${effectName(effect)} by a filter: ${answer ?? "no match"}`, effect.of);
   if (answer === undefined) return;
-  journal.changes.push({ effect, kind: "cancel", answer });
+  journal.changes.push({ effect, kind: "cancel", answer, isBefore0110: await hasOlderSchema(world, tenant) });
   journal.record({ kind: "removal", subject: effectName(effect), line: lineOf(effect, key) });
 }
 
@@ -78,6 +84,7 @@ async function change(world: World, { effect, key, name }: Owed, random: Random)
   const outbox = release.product.core.createOutbox({ store, producer });
   const [replaces, commits] = [random.chance(0.4), random.chance(0.8)];
   const { delayMs, lifetimeMs } = effect;
+  const isBefore0110 = await hasOlderSchema(world, target.tenant ?? "");
   const client = await database.pool.connect();
   try {
     await client.query("begin");
@@ -96,7 +103,7 @@ async function change(world: World, { effect, key, name }: Owed, random: Random)
       effect.of,
     );
     if (!commits) return;
-    journal.changes.push({ effect, kind: replaces ? "replace" : "cancel", answer });
+    journal.changes.push({ effect, kind: replaces ? "replace" : "cancel", answer, isBefore0110 });
     journal.record({
       kind: answer === "replaced" ? "retry" : "removal",
       subject: label,

@@ -128,7 +128,13 @@ export class Journal {
   /** The messages after which it has named an effect. */
   readonly namedByWeb = new Set<string>();
   /** The cancellations and replacements that were committed. */
-  readonly changes: { effect: EffectBody; kind: "cancel" | "replace"; answer: ReplaceAnswer }[] = [];
+  readonly changes: {
+    effect: EffectBody;
+    kind: "cancel" | "replace";
+    answer: ReplaceAnswer;
+    /** Whether the schema had not been migrated to 0.11.0 yet. */
+    isBefore0110?: boolean;
+  }[] = [];
   /** When relays began their calls, if the destinations are functions. */
   readonly begun: { destination: string; tenant: string; process: number; at: number }[] = [];
   /** The names of effects that an operator discarded. */
