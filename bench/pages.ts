@@ -107,43 +107,64 @@ async function post(url: string, account: number): Promise<void> {
   if (!response.ok) throw new Error(`A webhook got ${response.status}: ${answer}`);
 }
 
-async function timePage(url: string): Promise<number> {
+async function timePage(url: string, startedAt: number): Promise<Page> {
   const began = performance.now();
   await (await fetch(url)).text();
-  return performance.now() - began;
+  return { atMs: began - startedAt, tookMs: performance.now() - began };
 }
 
-/** The times of the pages that are requested until the last webhook is applied, in milliseconds. So each side's writes and new connections count. */
-async function playRound(site: Site, round: number): Promise<number[]> {
+/** When a page was requested, counted from the first webhook, and how long it took. Both are in milliseconds. */
+interface Page {
+  readonly atMs: number;
+  readonly tookMs: number;
+}
+
+type Round = readonly [without: readonly Page[], withInbox: readonly Page[]];
+
+/** Requests pages until the last webhook is applied. So each side's writes and new connections count. */
+async function playRound(site: Site, round: number): Promise<Page[]> {
+  const startedAt = performance.now();
   const posted = Promise.all(Array.from({ length: webhooks }, (_, n) => post(site.url, n + 1)));
   const applied = posted.then(() => site.untilApplied((round + 1) * webhooks)).then(() => true);
-  const pages: Promise<number>[] = [];
-  do pages.push(timePage(site.url));
+  const pages: Promise<Page>[] = [];
+  do pages.push(timePage(site.url, startedAt));
   while (!(await Promise.race([applied, sleep(pageEveryMs, false)])));
   return Promise.all(pages);
 }
 
-/** Exits with 3 if pages take more than twice as long with the inbox. */
+/** Prints the medians of the rounds, for the pages that were requested before `untilMs`. Returns the ratio of the 99th percentiles. */
+function report(title: string, rounds: readonly Round[], untilMs: number): number {
+  const timeOf = (pages: readonly Page[], part: number): number =>
+    quantile(
+      pages.filter(({ atMs }) => atMs < untilMs).map(({ tookMs }) => tookMs),
+      part,
+    );
+  const both = (part: number): string => {
+    const [without, inbox] = ([0, 1] as const).map((side) =>
+      median(rounds.map((round) => timeOf(round[side], part))).toFixed(1),
+    );
+    return `${inbox} ms with the inbox, ${without} ms without`;
+  };
+  const ratio = median(rounds.map(([without, inbox]) => timeOf(inbox, 0.99) / timeOf(without, 0.99)));
+  console.log(`${title}: 99th percentile ${both(0.99)}. Ratio ${ratio.toFixed(2)}. Slowest page ${both(1)}.`);
+  return ratio;
+}
+
+/** Exits with 3 if pages take more than twice as long with the inbox, over the whole run. */
 export async function benchPages(plan: Plan): Promise<void> {
   const server = await benchServer();
   for (const orm of ["Prisma", "Drizzle"]) {
     const plain = await openSite(server.url, orm, { ...plan, hasInbox: false });
     const withInbox = await openSite(server.url, orm, { ...plan, hasInbox: true });
-    const rounds: [number[], number[]][] = [];
+    const rounds: Round[] = [];
     for (let round = 0; round <= plan.rounds; round++)
       rounds.push([await playRound(plain, round), await playRound(withInbox, round)]);
     await Promise.all([plain.close(), withInbox.close()]);
     // The first round warms up.
-    const middle = (of: (round: [number[], number[]]) => number): number => median(rounds.slice(1).map(of));
-    const both = (part: number): string => {
-      const [without, inbox] = ([0, 1] as const).map((side) =>
-        middle((round) => quantile(round[side], part)).toFixed(1),
-      );
-      return `${inbox} ms with the inbox, ${without} ms without`;
-    };
-    const ratio = middle(([without, inbox]) => quantile(inbox, 0.99) / quantile(without, 0.99));
-    console.log(`${orm}: 99th percentile ${both(0.99)}. Ratio ${ratio.toFixed(2)}. Slowest page ${both(1)}.`);
-    if (ratio > 2) process.exitCode = 3;
+    const measured = rounds.slice(1);
+    // Until the vendor answers, only the side with the inbox opens connections.
+    report(`${orm}, first ${plan.vendorMs / 1_000} s`, measured, plan.vendorMs);
+    if (report(`${orm}, whole run`, measured, Infinity) > 2) process.exitCode = 3;
   }
   await server.stop();
 }
