@@ -148,6 +148,8 @@ export const prisma: OrmKind<Client, Transaction> = {
       // Prisma tells either the rows or their count.
       if (onlyCounts(text)) return { rows: [], rowCount: await tx.$executeRawUnsafe(text, ...values) };
       const rows = await tx.$queryRawUnsafe(text, ...values).catch((error: unknown) => voidRows(text, error));
+      // Prisma has put the statement into a batch behind one that failed, and never sent it. The server would have answered so.
+      if (!rows) throw Object.assign(new Error("current transaction is aborted"), { code: "25P02" });
       return { rows, rowCount: rows.length };
     },
   }),
