@@ -1,6 +1,6 @@
 import { ignore, InboxError } from "../../errors.ts";
 import { outsideScope, tasks } from "../../orm/handler-scope.ts";
-import { closest, currentTask, inTask, Task, type HandlerRun } from "../../orm/handler-task.ts";
+import { currentTask, inTask, isUndone, Task, type HandlerRun } from "../../orm/handler-task.ts";
 import { withoutWatch } from "../../store/built-work.ts";
 import { isThenable } from "../../util/is-thenable.ts";
 import { isSkipped } from "./handler-writes.ts";
@@ -69,7 +69,7 @@ export class RunningHandler implements HandlerRun {
     }
     // Most callers do not await `afterCommit`, so an error would end their process.
     this.untilCommitted()
-      .then(() => (closest(currentTask(), (one) => one.isRolledBack) ? undefined : callback()), ignore)
+      .then(() => (isUndone(currentTask()) ? undefined : callback()), ignore)
       .catch((error: unknown) =>
         log.repeated("error", "afterCommit", `A late afterCommit callback failed: ${log.textOf(error)}`),
       );

@@ -56,6 +56,7 @@ const lateByHand: Record<string, Expected> = {
 };
 
 const ofPrisma: Record<string, Expected> = {
+  "both process: try{global.transaction{try{all[global.duplicate, throw]}}}": "whole",
   "global process: all[missing, write, relation]": "whole",
   "global process: try{transaction{all[missing, write, write, relation]}}; write": "applied",
   "global process: try{transaction{all[missing, sequence{read; write}]}}; wait(100); write": "applied",
@@ -112,6 +113,7 @@ const known: Record<ClientName, Record<string, Expected>> = {
       crosses,
   },
   "mikro-orm": {
+    "both process: float{global.transaction{afterCommit; wait(5)}}": "whole",
     ...ofDb,
     ...Object.fromEntries(Object.keys(unjoined).map((program) => [program, "whole"])),
     "both process: float{global.transaction{throw; slow}}; global.persist": "whole",
