@@ -58,7 +58,7 @@ export function waitAfter(
     return { delayMs: brokenWaitMs(random) };
   if (cause === "asked") return { delayMs: askedMs };
   const isWebhook = work === "webhook" || work === "copy";
-  if (cause !== "own" && work === "call") return { delayMs: delayAfter(retry.uncounted, 1, random) };
+  if (cause !== "own" && work === "call") return { delayMs: delayAfter(retry.uncounted, deferrals, random) };
   // The usual limit lasts for over a day, so three times as many last for three days. Shorter waits need more.
   const times = (isWebhook ? 3 : 1) * Math.max(1, retry.uncounted.maxDelayMs / mostMs);
   const uncounted = { ...retry.uncounted, maxAttempts: times * retry.uncounted.maxAttempts };

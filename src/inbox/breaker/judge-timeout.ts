@@ -35,7 +35,9 @@ export async function judgeTimeout(
   if (inTime !== failure) return inTime;
   if (appliedAgoMs === Infinity) return failure;
   const timeouts = await recordLoneTimeout(store, name.consumer, { digest, producer, appliedAgoMs });
-  return timeouts > freeTimeouts ? { ...failure, counts: true, isProvenOwn: true } : failure;
+  if (timeouts > freeTimeouts) return { ...failure, counts: true, isProvenOwn: true };
+  // A 429 comes at once. Without growing waits, a caller would use up these runs before a quota of one minute has ended.
+  return kind === "rate-limit" ? { ...failure, loneRateLimits: timeouts } : failure;
 }
 
 /** Whether a failed message is in the waiting queue, or is about to be stored there. */

@@ -12,6 +12,8 @@ export interface Failure {
   readonly counts: boolean;
   /** Whether it is known not to be an outage, so that the breaker must not spare it. */
   readonly isProvenOwn?: boolean;
+  /** How often only this message has got 429, if that has used no attempt yet. */
+  readonly loneRateLimits?: number;
   /** Whether it has kept timing out, or getting 429, for all of `maxElapsedMs`. */
   readonly isOutOfTime?: boolean;
   /** Whether trying again cannot help. */

@@ -54,6 +54,17 @@ for (const where of ["one process", "a new process for each delivery"]) {
   });
 }
 
+test("a caller that waits as it is told outlasts a quota of two minutes", async (t) => {
+  const { inbox } = await testInbox(t, { retry: { delayMs: 1_000 } });
+  let waitedMs = 0;
+  for (let run = 0; waitedMs < 120_000; run++) {
+    await deliver(inbox, `small ${run}`);
+    const { outcome, retryAfterMs } = await deliver(inbox, "large");
+    assert.equal(outcome, "failed", `after ${waitedMs} ms`);
+    waitedMs += retryAfterMs!;
+  }
+});
+
 test("a lone 429 and a lone timeout both end", async (t) => {
   const { inbox } = await testInbox(t);
   assert.deepEqual(await endsOf(() => inbox, ["large", "slow"]), { large: 17, slow: 17 });
