@@ -31,22 +31,28 @@ export class RunningNotes {
   #asked: string[] | undefined;
   /** Whether the database may still list a batch that has ended. */
   #isStale = false;
+  /** Whether a batch has waited in vain since the last answer. Later batches then do not wait at all. */
+  #isSlow = false;
 
   /** If a write fails, `onError` is called, and the messages run without a note. */
   constructor(write: Write, onError: (error: unknown) => void) {
     this.#write = (running, asked) =>
-      write(running, asked).catch((error: unknown) => {
-        this.#isStale = true;
-        onError(error);
-        return [];
-      });
+      write(running, asked)
+        .catch((error: unknown) => {
+          this.#isStale = true;
+          onError(error);
+          return [];
+        })
+        .finally(() => (this.#isSlow = false));
   }
 
   /** Notes the messages, and then calls `work` unless the notes of other workers speak against it. */
   async run<T>(digests: readonly string[], work: () => Promise<T>): Promise<T | Objection> {
     this.#batches.add(digests);
     const written = this.#writeNext(digests);
-    const others = (await within(written, longestWaitMs)) ? await written : [];
+    const isAnswered = !this.#isSlow && (await within(written, longestWaitMs));
+    if (!isAnswered) this.#isSlow = true;
+    const others = isAnswered ? await written : [];
     const objection = objectionOf(others.filter(({ digest }) => digests.includes(digest)));
     try {
       return objection ?? (await work());

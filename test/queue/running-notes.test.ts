@@ -53,6 +53,14 @@ test("a message that waits is taken out of the note at once", async () => {
   assert.deepEqual(writes, [["a"], []]);
 });
 
+test("only the first batch waits for a write that gets no answer", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { notes } = notesWith(() => gate().opened.then(() => []));
+  const first = notes.run(["a"], work);
+  t.mock.timers.tick(2_000);
+  assert.deepEqual([await first, await notes.run(["b"], work)], ["ran", "ran"]);
+});
+
 test("a message runs although its note fails, or gets no answer", async () => {
   const refusal = new Error("The database is away.");
   const failing = notesWith(() => Promise.reject(refusal));

@@ -1,9 +1,10 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import type { CrashGuard, SuspectHandling } from "../../queue/crash-guard.ts";
 import type { Gate } from "../../queue/gate.ts";
 import type { Objection } from "../../queue/running-notes.ts";
 import { settleKnown } from "../claim/settle-known.ts";
 import { workLane } from "../attempt/work-lane.ts";
-import { failUncounted, runningElsewhere } from "../failure/not-at-fault.ts";
+import { failUncounted, leaseCheckMs, runningElsewhere } from "../failure/not-at-fault.ts";
 import { quarantineItem } from "../failure/quarantine-item.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -85,7 +86,7 @@ async function workWithCare(guard: CrashGuard, context: LaneContext, taken: Take
     // A message whose key is blocked is not even quarantined before its turn.
     suspects = context.failures.ready(suspects);
     if (suspects.length === 0) return;
-    if (objection === "undecided") return suspects.forEach((item) => runningElsewhere(context, item));
+    if (objection === "undecided") return awaitLeases(context, suspects);
     try {
       const paused: Item[] = [];
       suspects = await guard.run(suspects, handlingOf(context, ofRoute, paused));
@@ -94,6 +95,14 @@ async function workWithCare(guard: CrashGuard, context: LaneContext, taken: Take
       if (!(await context.waitForStore(error))) return failUncounted(context, suspects, error);
     }
   }
+}
+
+/** Holds messages back for a moment. A single lane promises the order of arrival, so it waits with them, and then takes them again. */
+async function awaitLeases(context: LaneContext, batch: Batch): Promise<Batch | void> {
+  if (context.settings.mostLanes > 1 || context.signal?.aborted === true)
+    return batch.forEach((item) => runningElsewhere(context, item));
+  await context.aside(() => sleep(leaseCheckMs));
+  return batch;
 }
 
 /** `paused` gets the messages that did not begin, because the consumer was paused. */

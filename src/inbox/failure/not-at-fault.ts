@@ -29,7 +29,8 @@ export class RunningElsewhereError extends InboxError {
   }
 }
 
-const leaseCheckMs = 1_000;
+/** How often a message that waits for another process looks again. */
+export const leaseCheckMs = 1_000;
 
 /** For a message that must wait until another process has finished it, or counts as dead. */
 export function runningElsewhere(context: LaneContext, item: Item): void {

@@ -200,6 +200,22 @@ describe("with a supervisor that restarts at once", { concurrency: 2 }, () => {
   });
 });
 
+test("after three quick kills, a single lane keeps the order of all messages", async (t) => {
+  const test = await crashTest(t);
+  const plan = { run: { workerLeaseMs: 5_000 }, inbox: { lanes: 1 } };
+  const ids = ["m0", "m1", "m2"];
+  test.publish(ids.map((id) => ({ id, key: id, amount: 1 })));
+  for (let kills = 0; kills < 3; kills++)
+    await test.start({ ...plan, die: { at: "handler", by: "SIGKILL" } }).killed();
+  test.start(plan);
+  await test.broker.drained();
+  const { rows } = await test.pool.query<{ id: string }>("select message_id as id from applied order by n");
+  assert.deepEqual(
+    rows.map(({ id }) => id),
+    ids,
+  );
+});
+
 /** Lets the leases of all processes but the newest run out. */
 const endEarlierLeases = ({ pool }: CrashTest): Promise<unknown> =>
   pool.query(
