@@ -32,7 +32,7 @@ export const lifetimeAdvice =
 
 /** The advice for failures that use no attempts, and so may last for a day. */
 export const giveUpAdvice =
-  "If messages will never succeed, as with a call that always times out or gets 429, inbox waiting --give-up moves them to quarantine. Only a decision frees a quarantined key.";
+  "If stored messages will never succeed, as with a call that always times out or gets 429, inbox waiting --give-up moves them to quarantine. Only a decision frees a quarantined key.";
 
 /** The command that shows what `giveUpAdvice` would move. */
 export const giveUpCommands = (

@@ -124,7 +124,7 @@ export const isUndone = (task: Task | undefined): boolean =>
 export const undoneError = (): InboxError =>
   new InboxError(
     "transaction-sealed",
-    "This nested transaction has been rolled back, so its branches cannot write any more.",
+    "This nested transaction has been rolled back, so its branches cannot write any more. A call of an SQL function may count as a write. Start a timer with detached.",
   );
 
 /** Runs a call on the object of a nested transaction. A transaction without a callback is used from outside its task. */
