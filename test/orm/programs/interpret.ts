@@ -111,6 +111,9 @@ export function interpret(program: Program, prefix: string, world: World): Trace
       traced(kind, scope, count, ({ names }) => work(...names));
     const writes = async (count: number, work: (...names: string[]) => unknown) =>
       (scope.lastWrite = await calls(count, work));
+    // MikroORM also flushes before a read.
+    const flushing = (count: number, work: (call: Call) => unknown) =>
+      traced(kind, scope, count, (call) => ((call.isFlushDropped = client.watchFlush?.(db)), work(call)));
     const branches = () => body.map((step) => counted(run(step, { ...scope })));
     const query = via === "tx" ? world.query : (text: string) => client.query(db, text);
     switch (kind) {
@@ -120,10 +123,9 @@ export function interpret(program: Program, prefix: string, world: World): Trace
       case "raw":
         return writes(1, (id) => query(`insert into account (id) values ('${id}')`));
       case "relation":
-        return (scope.lastWrite = await traced(kind, scope, 2, (call) => {
-          call.isFlushDropped = client.watchFlush?.(db);
-          return client.relation!(db, call.names[0]!, call.names[1]!);
-        }));
+        return (scope.lastWrite = await flushing(2, ({ names }) =>
+          client.relation!(db, names[0]!, names[1]!),
+        ));
       case "batch":
         return writes(2, (id, other) => client.batch!(db, id, other));
       case "note":
@@ -133,9 +135,9 @@ export function interpret(program: Program, prefix: string, world: World): Trace
       case "duplicate":
         return calls(0, () => client.write(db, "taken"));
       case "missing":
-        return calls(0, () => client.missing(db));
+        return flushing(0, () => client.missing(db));
       case "read":
-        return traced(kind, scope, 0, async (call) => {
+        return flushing(0, async (call) => {
           if (!(await client.read(db, scope.lastWrite?.names[0] ?? "taken"))) call.missed = scope.lastWrite;
         });
       case "send":

@@ -156,7 +156,7 @@ describe("programs that once went wrong", { concurrency: 2 }, () => {
     });
 
   it("MikroORM's flush that never settles is excused by name", async () => {
-    const programs = ["db process: try{duplicate}; allSettled[relation, relation]"];
+    const programs = ["db process: try{duplicate}; allSettled[relation, relation, read]"];
     const job = { serverUrl: await testUrl(), programs, patienceMs: 3_000, shrinks: 0 };
     const [verdict] = await runJob({ ...job, clientName: "mikro-orm" });
     assert.deepEqual([verdict!.faults, verdict!.excused], [[], [`hangs (documented: ${droppedFlush})`]]);
