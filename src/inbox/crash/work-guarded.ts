@@ -62,6 +62,8 @@ interface Taken {
   readonly lane: Lane;
   /** The gate of their route. The lane is inside it. */
   readonly ofRoute: Gate;
+  /** Aborted when the worker begins to stop. */
+  readonly stopping: AbortSignal;
 }
 
 async function workWithCare(guard: CrashGuard, context: LaneContext, taken: Taken): Promise<Batch | void> {
@@ -86,7 +88,7 @@ async function workWithCare(guard: CrashGuard, context: LaneContext, taken: Take
     // A message whose key is blocked is not even quarantined before its turn.
     suspects = context.failures.ready(suspects);
     if (suspects.length === 0) return;
-    if (objection === "undecided") return awaitLeases(context, suspects);
+    if (objection === "undecided") return awaitLeases(context, { ...taken, batch: suspects });
     try {
       const paused: Item[] = [];
       suspects = await guard.run(suspects, handlingOf(context, ofRoute, paused));
@@ -98,8 +100,8 @@ async function workWithCare(guard: CrashGuard, context: LaneContext, taken: Take
 }
 
 /** Holds messages back for a moment. A single lane promises the order of arrival, so it waits with them, and then takes them again. */
-async function awaitLeases(context: LaneContext, batch: Batch): Promise<Batch | void> {
-  if (context.settings.mostLanes > 1 || context.signal?.aborted === true)
+async function awaitLeases(context: LaneContext, { batch, stopping }: Taken): Promise<Batch | void> {
+  if (context.settings.mostLanes > 1 || stopping.aborted)
     return batch.forEach((item) => runningElsewhere(context, item));
   await context.aside(() => sleep(leaseCheckMs));
   return batch;

@@ -271,7 +271,9 @@ export function createWorker({
 
   function workThrough(batch: Batch, lane: Lane): Promise<Batch | void> {
     return own.together(() =>
-      passesOn ? workLane(inLane, batch, lane) : workGuarded(guard, inLane, { batch, lane, ofRoute: own }),
+      passesOn
+        ? workLane(inLane, batch, lane)
+        : workGuarded(guard, inLane, { batch, lane, ofRoute: own, stopping: stopping.signal }),
     );
   }
 

@@ -89,7 +89,7 @@ const source = brokerSource((body) => {
   const { id, key } = JSON.parse(body) as Body;
   return receiveMessage({ producer: "payments", id, key, payload: body });
 });
-const { finished } = await startEitherForm(plan.calls, {
+const { finished, stop } = await startEitherForm(plan.calls, {
   pool,
   schema: plan.schema,
   name: "accounting",
@@ -98,5 +98,6 @@ const { finished } = await startEitherForm(plan.calls, {
   options: { retry: { delayMs: 10 }, ...transactionsOf(plan.form), ...plan.inbox },
   run: plan.mode === "work" ? { ...plan.run } : { ...plan.run, mode: plan.mode },
 });
+if (plan.stopsAtSigterm === true) process.once("SIGTERM", () => void stop());
 await finished;
 await pool.end();

@@ -216,6 +216,19 @@ test("after three quick kills, a single lane keeps the order of all messages", a
   );
 });
 
+test("a single lane that waits for the leases of killed processes gives its messages back at a stop", async (t) => {
+  const test = await crashTest(t);
+  const plan = { run: { workerLeaseMs: 3_600_000, stopTimeoutMs: 3_600_000 }, inbox: { lanes: 1 } };
+  test.publish([{ id: "m0", amount: 1 }]);
+  for (let kills = 0; kills < 3; kills++)
+    await test.start({ ...plan, die: { at: "handler", by: "SIGKILL" } }).killed();
+  const { child } = test.start({ ...plan, stopsAtSigterm: true });
+  await test.until("exists (select from worker where running = '{}')");
+  child.kill("SIGTERM");
+  await test.until("exists (select from worker where source = '' and closed_at is not null)");
+  assert.deepEqual(await test.effects(), {});
+});
+
 /** Lets the leases of all processes but the newest run out. */
 const endEarlierLeases = ({ pool }: CrashTest): Promise<unknown> =>
   pool.query(
