@@ -89,7 +89,7 @@ const source = brokerSource((body) => {
   const { id, key } = JSON.parse(body) as Body;
   return receiveMessage({ producer: "payments", id, key, payload: body });
 });
-const { finished, stop } = await startEitherForm(plan.calls, {
+const started = await startEitherForm(plan.calls, {
   pool,
   schema: plan.schema,
   name: "accounting",
@@ -98,6 +98,6 @@ const { finished, stop } = await startEitherForm(plan.calls, {
   options: { retry: { delayMs: 10 }, ...transactionsOf(plan.form), ...plan.inbox },
   run: plan.mode === "work" ? { ...plan.run } : { ...plan.run, mode: plan.mode },
 });
-if (plan.stopsAtSigterm === true) process.once("SIGTERM", () => void stop());
-await finished;
+if (plan.stopsAtSigterm === true) process.once("SIGTERM", () => void started.stop());
+await started.finished;
 await pool.end();
