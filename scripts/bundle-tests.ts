@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -21,8 +21,9 @@ export interface TestBundles {
  * the TypeScript of a test file takes 1 s of processor time. Loading this takes 0.3 s, once a group.
  */
 export async function bundleTests(groups: readonly (readonly string[])[]): Promise<TestBundles> {
-  const own = join(directory, String(process.pid));
   removeOldBundles();
+  // Node reads a source map from its real path. If `.cache` is a link to another checkout, stacks would name the files there.
+  const own = join(realpathSync(directory), String(process.pid));
   await build({
     entryPoints: ["scripts/test-process.ts", ...groups.flat()].map((path) => join(root, path)),
     outbase: root,
