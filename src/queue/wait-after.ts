@@ -23,6 +23,8 @@ export interface FailedWith extends AttemptCount {
   readonly askedMs?: number | undefined;
   /** The failures in a row that used no attempt, this one included. */
   readonly deferrals?: number;
+  /** For a call: how often only this message has got 429. Nothing else makes a caller wait longer without using an attempt. */
+  readonly loneRateLimits?: number | undefined;
   /** Whether later webhooks with its key go on without it, although it may not have failed by itself. */
   readonly isOvertaken?: boolean;
   /** For a stored webhook with a key. */
@@ -58,7 +60,8 @@ export function waitAfter(
     return { delayMs: brokenWaitMs(random) };
   if (cause === "asked") return { delayMs: askedMs };
   const isWebhook = work === "webhook" || work === "copy";
-  if (cause !== "own" && work === "call") return { delayMs: delayAfter(retry.uncounted, deferrals, random) };
+  if (cause !== "own" && work === "call")
+    return { delayMs: delayAfter(retry.uncounted, failed.loneRateLimits || 1, random) };
   // The usual limit lasts for over a day, so three times as many last for three days. Shorter waits need more.
   const times = (isWebhook ? 3 : 1) * Math.max(1, retry.uncounted.maxDelayMs / mostMs);
   const uncounted = { ...retry.uncounted, maxAttempts: times * retry.uncounted.maxAttempts };

@@ -23,6 +23,7 @@ const rows: Row[] = [
   ["call", "asked", { askedMs: 7 }, 7],
   ["call", "broken", {}, second],
   ["call", "outside", { deferrals: 9_000 }, second],
+  ["call", "outside", { loneRateLimits: 3 }, 4 * second],
 
   ["in lane", "own", { attempts: 4 }, 8 * second],
   ["in lane", "own", { attempts: 5 }, "quarantine"],

@@ -32,7 +32,7 @@ export const answerCaller: FailurePolicy = {
       work: "call",
       cause: causeOf(failure),
       askedMs: failure.afterMs,
-      deferrals: failure.loneRateLimits || 1,
+      loneRateLimits: failure.loneRateLimits,
       ...deliveries,
     });
     if (wait === "quarantine")
