@@ -9,6 +9,8 @@ export interface HandlerWatch {
   readonly ended: boolean;
   /** Whether it has ended, and its message fails because the inbox has refused one of its calls. */
   readonly isRefused?: boolean;
+  /** A tick after all that the handler has done so far. Ticks give the order of its writes and rollbacks. */
+  readonly nextTick?: number;
   /** The transaction, if the ORM opened it. */
   readonly db?: object | undefined;
   /** Called when the handler uses its `db`. */

@@ -7,7 +7,7 @@ import type { Queries } from "./orm-kind.ts";
 export interface HandlerRun {
   /** `ended`: the handler has succeeded, and its transaction is still open. */
   readonly state: "running" | "ended" | "committed" | "rolled-back";
-  readonly tx: Queries & Pick<HandlerWatch, "isRefused">;
+  readonly tx: Queries & Pick<HandlerWatch, "isRefused" | "nextTick">;
   /** The transaction, if the ORM has opened it. */
   readonly ormTransaction: object | undefined;
   /** How many transactions of joined clients have begun in it, and have not ended. */

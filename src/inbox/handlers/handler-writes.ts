@@ -46,6 +46,10 @@ export class HandlerWrites {
     return { kind, text, task, sentAt: ++this.#tick, isLate: isUndone(task), answeredAt: Infinity };
   }
 
+  get nextTick(): number {
+    return this.#tick + 1;
+  }
+
   succeeded(write: Write): void {
     // Writes before the first savepoint cannot be undone.
     if (!this.#hasSavepoints) return;

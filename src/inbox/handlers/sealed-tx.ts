@@ -286,6 +286,10 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return this.#sealed && this.#fault !== undefined;
   }
 
+  get nextTick(): number {
+    return this.#writes.nextTick;
+  }
+
   get db(): object | undefined {
     return this.#parts.transaction.db;
   }

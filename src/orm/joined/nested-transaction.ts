@@ -67,6 +67,8 @@ class NestedTransaction {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (!this.isOpen) return begins.test(text) ? this.#begin(text) : undefined;
     if (end === undefined) return setsMode.test(text) ? this.#checkIsolation(text) : undefined;
+    // The handler's `tx` may refuse a rollback by hand, and would then not know that the earlier writes must be gone.
+    if (end === "rollback" && this.#task.isInCallback) this.#task.rolledBackAt = this.#task.run.tx.nextTick;
     return (end === "commit" ? this.#commit() : this.#rollBack()).finally(() => this.#close());
   }
 

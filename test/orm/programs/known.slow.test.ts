@@ -105,6 +105,12 @@ const known: Record<ClientName, Record<string, Expected>> = {
     ...byHand("db"),
     ...byHand("global"),
     "db process: try{manual{send; throw}}; send": "applied",
+    // The rollback of these is refused: the handler has ended, or another transaction has released the savepoint.
+    "both process: float{global.manual{all[write]; write}}; global.write; global.write": "whole",
+    "both process: all[transaction{wait(300)}, sequence{wait(100); try{global.manual{write; wait(600); throw}}}]":
+      /could not end by itself/,
+    "both process: all[transaction{wait(300)}, sequence{wait(100); try{global.manual{read; wait(600); throw}}; write}]":
+      "applied",
   },
   typeorm: {
     ...unjoined,
