@@ -152,7 +152,9 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   /** Call it when a text with commands for savepoints is sent, and call the result with the answer. */
   #controls(use: SavepointUse): Answered {
     const answered = this.#ownSavepoints.sent(use);
-    const isOfNested = currentTask()?.isOpen === true;
+    const task = currentTask();
+    // Inside a transaction that has ended, Sequelize rolls back to a savepoint that it has refused to make.
+    const isOfNested = task?.isOpen === true || task?.savepoint !== undefined;
     return (error) => {
       answered(error);
       // Only a rollback succeeds in an aborted transaction.

@@ -133,6 +133,7 @@ const known: Record<ClientName, Record<string, Expected>> = {
     ...byHand("global"),
     "db process: try{transaction{write; send; batch; transaction{write}; throw}}; write": "applied",
     "global process: slow; try{batch}; try{transaction{write}}": "whole",
+    "global process: global.transaction{float{send; global.batch}}; global.write": "whole",
   },
 };
 
