@@ -139,6 +139,8 @@ export const stuckChecks = {
     const state = busyIn(rows) === "" ? " --state scheduled" : "";
     // Alerts select this code, so it stays even if the finding recipient-down names the cause.
     const scope = rows.every(isOnlyRecipients) ? " Only recipients that are down are affected." : "";
+    // A message that only waits for a lock has not failed, so nobody can give up on it.
+    const failed = rows.filter(({ consumer, busy }) => consumer !== undefined && busy === undefined);
     return ifAny(partsOf(rows), (list) => ({
       problem: `Attempts keep failing: ${list}.${scope}`,
       why:
@@ -146,9 +148,9 @@ export const stuckChecks = {
         busyIn(rows),
       fix:
         "Remove the cause. If it is gone, wait for their next attempt, or add --retry-now to inbox waiting. " +
-        (rows.some(({ consumer }) => consumer !== undefined) ? `${giveUpAdvice} ` : "") +
+        (failed.length > 0 ? `${giveUpAdvice} ` : "") +
         "The console's page Problems shows the errors. A message that blocks its lane is listed only there:",
-      commands: ["inbox console", ...waitingCommands(rows, state), ...giveUpCommands(rows)],
+      commands: ["inbox console", ...waitingCommands(rows, state), ...giveUpCommands(failed)],
     }));
   },
 
