@@ -6,9 +6,12 @@ import { allLocksOf } from "../attempt/key-turn.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { canBeAwaited } from "./count-failure.ts";
+import { RunningElsewhereError } from "./not-at-fault.ts";
 
 /** A shorter wait is not worth a row. */
 const firstNoteMs = 3_000;
+/** After a few kills, messages wait until the leases have run out. That is no failed attempt, unless it lasts much longer. */
+const afterLeaseMs = 30_000;
 const noteEveryMs = 15_000;
 /** How long a record shows the message as waiting. Its process may die, or another one may apply it. */
 const lastsMs = 45_000;
@@ -48,7 +51,7 @@ export function noteBusy(
   const isAwaited = isAnswered && canBeAwaited(context, item) && item.caller === undefined;
   const due = isAwaited
     ? isDue(context, `sender ${item.digest}`, 0)
-    : isDue(context, item.digest, firstNoteMs);
+    : isDue(context, item.digest, error instanceof RunningElsewhereError ? afterLeaseMs : firstNoteMs);
   return due ? within(record(context, item, { error, isAwaited }), recordMs) : undefined;
 }
 

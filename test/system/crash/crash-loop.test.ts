@@ -133,7 +133,6 @@ describe("a message that kills its process", { concurrency: 2 }, () => {
 describe("with a supervisor that restarts at once", { concurrency: 2 }, () => {
   /** No lease runs out unless the test ends it. */
   const run = { workerLeaseMs: 3_600_000 };
-  const isWaiting = "exists (select from attempt where code = 'busy')";
 
   for (const [form, key] of [
     ["tx", undefined],
@@ -157,8 +156,10 @@ describe("with a supervisor that restarts at once", { concurrency: 2 }, () => {
         let isDead = false;
         void consumer.killed().then(() => (isDead = true), ignore);
         await until(async () => {
-          // The time of a lease passes only while the process waits for that.
-          const { rows } = await pool.query(`delete from attempt where code = 'busy' returning 1`);
+          // The time of a lease passes only if no new process is needed for a while.
+          const { rows } = await pool.query(
+            "select from worker having max(started_at) < now() - interval '3 seconds'",
+          );
           if (rows.length > 0) await endEarlierLeases(test);
           const { ready, inHand } = broker.counts();
           return (isDrained = ready + inHand === 0) || isDead;
@@ -191,7 +192,7 @@ describe("with a supervisor that restarts at once", { concurrency: 2 }, () => {
       await start({ run, die: { at: "handler", by: "SIGKILL" } }).killed();
     start({ run });
     publish([{ id: "other", key: "free", amount: 1 }], { redelivered: true });
-    await until(`${isWaiting} and exists (select from applied)`);
+    await until("exists (select from worker where running = '{}') and exists (select from applied)");
     assert.deepEqual(await test.effects(), { other: 1 });
     await endEarlierLeases(test);
     await broker.drained();
@@ -225,8 +226,8 @@ test("a single lane that waits for the leases of killed processes gives its mess
   const { child } = test.start({ ...plan, stopsAtSigterm: true });
   await test.until("exists (select from worker where running = '{}')");
   child.kill("SIGTERM");
-  await test.until("exists (select from worker where source = '' and closed_at is not null)");
-  assert.deepEqual(await test.effects(), {});
+  await until(() => child.exitCode !== null);
+  assert.deepEqual([child.exitCode, test.broker.counts().ready, await test.effects()], [0, 1, {}]);
 });
 
 /** Lets the leases of all processes but the newest run out. */
