@@ -1,0 +1,68 @@
+/** An effect or a stored message. Times are in milliseconds from the start of the scenario. */
+export interface Job {
+  readonly id: string;
+  /** When the application stores it. Jobs with the same time share a transaction. */
+  readonly atMs: number;
+  readonly tenant: string;
+  readonly key: string | undefined;
+  /** How long its call or handler takes. */
+  readonly callMs: number;
+  /** Only for a message. */
+  readonly route?: string;
+  /** How many of its first calls fail. */
+  readonly failures?: number;
+  /** Whether its first call lasts until it is aborted. */
+  readonly hangs?: boolean;
+  readonly delayMs?: number;
+  readonly lifetimeMs?: number;
+  readonly cancelAtMs?: number;
+}
+
+/** What happens to the first replica. `cut`: it cannot reach the database. */
+export interface Trouble {
+  readonly kind: "cut" | "restart";
+  readonly atMs: number;
+  readonly forMs: number;
+}
+
+/** What a story decides. */
+export interface Plot {
+  /** In the order in which they are stored. */
+  readonly jobs: readonly Job[];
+  /** The relay's `concurrency`, or the worker's `lanes`. */
+  readonly calls: number;
+  /** `tenant`: as with `webhookDestination`. `custom`: a `recipientOf` of the application, which gives two tenants one recipient. */
+  readonly recipients?: "tenant" | "custom" | undefined;
+  readonly maxBatch?: number;
+  readonly rateLimit?: { readonly max?: number; readonly maxPerTenant?: number } | undefined;
+  /** The routes of each replica. Default: all have `orders`. */
+  readonly routes?: readonly (readonly string[])[];
+}
+
+/** All that a seed decides. */
+export interface Scenario extends Plot {
+  readonly seed: number;
+  readonly story: string;
+  readonly part: "relay" | "worker";
+  readonly replicas: number;
+  readonly trouble: Trouble | undefined;
+  /** Whether the replicas call `runDue` in place of `start`. */
+  readonly isScheduled: boolean;
+}
+
+/** The slot of each key that a story may use. */
+export type Slots = ReadonlyMap<string, number>;
+
+/** How long a call or handler may take. */
+export const timeoutMs = 6_000;
+export const retry = { delayMs: 300, maxDelayMs: 1_000 };
+export const schedule = { timeLimitMs: 8_000, everyMs: 8_500 };
+
+/** The name that `recipientOf` gives, if the scenario has recipients. */
+export function recipientOf({ recipients }: Plot, tenant: string): string | undefined {
+  if (recipients === undefined) return undefined;
+  return recipients === "tenant" ? tenant : `host-${Math.floor(Number(tenant.slice(1)) / 2)}`;
+}
+
+export const routesOf = ({ routes }: Plot, replica: number): readonly string[] =>
+  routes?.[replica] ?? ["orders"];

@@ -1,0 +1,99 @@
+import type pg from "pg";
+import type { Consumer } from "../../../../src/index.ts";
+import type { Destination } from "../../../../src/relay.ts";
+import { show, type Books, type Call } from "../judge/books.ts";
+import { judgeCall } from "../judge/calls.ts";
+import { recipientOf, retry, timeoutMs } from "../scenario.ts";
+import { sleep } from "./clock.ts";
+import type { Product } from "./product.ts";
+
+export interface ConsumerParts {
+  readonly product: Product;
+  readonly books: Books;
+  readonly pool: pg.Pool;
+  readonly replica: number;
+  readonly routes: readonly string[];
+}
+
+/** Declares the scenario's consumer: with its routes for the worker, or with the destination `out` for the relay. */
+export function consumerOf(parts: ConsumerParts): Consumer {
+  const { product, books, pool, replica, routes } = parts;
+  const note = (text: string): void => books.note(`replica ${replica} logs: ${text}`);
+  const common = { name: "shop", pool, logger: { debug() {}, info() {}, warn: note, error: note } };
+  if (books.scenario.part === "relay")
+    return product.defineConsumer({ ...common, destinations: { out: { via: () => destinationOf(parts) } } });
+  const handler = async (
+    { id }: { id: string },
+    { tx, signal }: { tx: unknown; signal: AbortSignal },
+  ): Promise<void> => {
+    if (!(await answer(parts, [id], signal))) throw new Error("The handler has failed.");
+    await (tx as pg.PoolClient).query("insert into applied (id) values ($1)", [id]);
+  };
+  return product.defineConsumer({
+    ...common,
+    retry,
+    lanes: books.scenario.calls,
+    handlerTimeoutMs: timeoutMs,
+    routes: Object.fromEntries(routes.map((name) => [name, { handler }])),
+  });
+}
+
+function destinationOf(parts: ConsumerParts): Destination {
+  const { product, books } = parts;
+  const { scenario } = books;
+  const { calls: concurrency, maxBatch, rateLimit, recipients } = scenario;
+  const options = { concurrency, timeoutMs, retry, rateLimit };
+  const send = async (
+    ids: readonly string[],
+    signal: AbortSignal,
+  ): Promise<ReturnType<Product["sent" | "again"]>> =>
+    (await answer(parts, ids, signal))
+      ? product.sent()
+      : product.again(new Error("The call has failed."), { fault: "effect" });
+  if (maxBatch !== undefined)
+    return {
+      ...options,
+      maxBatch,
+      async deliverBatch(effects, { signal }) {
+        const given = await send(
+          effects.map(({ id }) => id),
+          signal,
+        );
+        return effects.map(() => given);
+      },
+    };
+  const deliver: Destination["deliver"] = ({ id }, { signal }) => send([id], signal);
+  if (recipients === undefined) return { ...options, deliver };
+  if (recipients === "custom")
+    return { ...options, deliver, recipientOf: ({ tenant }) => recipientOf(scenario, tenant)! };
+  // A request would take real time, so `deliver` is replaced, and nothing asks for an endpoint.
+  const endpoint = (): never => {
+    throw new Error("No request is made.");
+  };
+  return { ...product.webhookDestination({ ...options, endpoint }), deliver };
+}
+
+/** Plays the other side of one call, and enters it in the books. Resolves with whether it has succeeded. */
+async function answer(
+  { books, replica }: ConsumerParts,
+  ids: readonly string[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const entries = ids.map((id) => books.entries.get(id)!);
+  const call: Call = { entries, replica, at: books.time, endedAt: Infinity };
+  const hangs = entries.some(({ job, calls }) => job.hangs && calls.length === 0);
+  const fails = entries.some(({ job, calls }) => calls.length < (job.failures ?? 0));
+  books.note(`replica ${replica} begins ${entries.map(show).join(", ")}`);
+  judgeCall(books, call);
+  for (const { calls } of [books, ...entries]) calls.push(call);
+  const isAnswered = await sleep(
+    hangs ? 10 * timeoutMs : Math.max(...entries.map(({ job }) => job.callMs)),
+    signal,
+  );
+  call.endedAt = books.time;
+  call.outcome = !isAnswered ? "aborted" : fails ? "failed" : "succeeded";
+  books.note(`replica ${replica} ends ${ids.join(", ")}: ${call.outcome}`);
+  if (call.outcome !== "succeeded") return false;
+  for (const entry of entries) entry.succeededAt = Math.min(entry.succeededAt, books.time);
+  return true;
+}
