@@ -30,6 +30,7 @@ jobs:
           - { steps: wider-2, node: 20 }
           - { steps: wider-3, node: 20 }
           - { steps: all_seeds, node: 20 }
+          - { steps: install postgres progress, node: 20 }
           - { steps: install postgres pairs, node: 20 }
     uses: ./.github/workflows/job.yml
     with:

@@ -6,7 +6,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { bundle } from "../../../scripts/bundle.ts";
 import { buildReleased } from "../../releases/build-release.ts";
-import { rollingReleases } from "../../releases/releases.ts";
+import { lastRelease, rollingReleases } from "../../releases/releases.ts";
 import { debianHome, startTestServer } from "../../support/server.ts";
 import type { Played } from "./play.ts";
 import type { PlayerSetup } from "./player.ts";
@@ -34,7 +34,7 @@ function whole(name: string, given: string): number {
 }
 
 function released(given: string): Promise<string> {
-  const release = rollingReleases.find(({ commit }) => commit === given);
+  const release = rollingReleases.find(({ commit }) => commit === (given === "last" ? lastRelease : given));
   if (release === undefined) throw new Error(`"${given}" is not a commit in test/releases/releases.ts.`);
   return buildReleased(release.commit, productFiles);
 }

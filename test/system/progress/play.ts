@@ -1,7 +1,8 @@
 import { randomFor } from "../simulation/chance.ts";
 import { Books, isRunning, type Fault } from "./judge/books.ts";
-import { judgeEnding, judgeStatements } from "./judge/ending.ts";
+import { judgeEnding } from "./judge/ending.ts";
 import { reportWait } from "./judge/explain.ts";
+import { Spin } from "./judge/spin.ts";
 import { tickMs, Waits } from "./judge/waits.ts";
 import { routesOf, type Scenario, type Slots } from "./scenario.ts";
 import { runApplication } from "./world/application.ts";
@@ -56,6 +57,7 @@ export async function play(stage: Stage, scenario: Scenario): Promise<Played> {
   const routes = [...new Set(replicas.flatMap(({ number }) => routesOf(scenario, number)))];
   const consumer = consumerOf({ product, books, pool, replica: -1, routes });
   const waits = new Waits(books, slots, replicas);
+  const spin = new Spin(books);
   const statementsSoFar = (): number => replicas.reduce((sum, one) => sum + one.link.statements, 0);
   const applied = async (): Promise<string[]> =>
     (
@@ -81,11 +83,11 @@ export async function play(stage: Stage, scenario: Scenario): Promise<Played> {
     .finally(() => (isActing = false));
   while (books.time < longestMs && (isActing || !(await isDone()))) {
     await sleep(tickMs);
+    spin.tick(replicas.map((one) => one.link.statements));
     for (const entry of waits.tick().slice(0, 3))
       await network.outside((database) => reportWait(database, books, waits, entry));
   }
   const statements = statementsSoFar() - statementsOfStart;
-  judgeStatements(books, statements);
   // A double or a call after a cancel may still come.
   await sleep(1_500);
 

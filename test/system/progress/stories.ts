@@ -77,7 +77,7 @@ const sharedKeyName: Story = (setting) => {
 const burstAfterSlowAnswer: Story = (setting) => {
   const { random, newKey } = setting;
   const slow = { atMs: 0, tenant: "t0", key: newKey(), callMs: random.whole(3_000, 4_000) };
-  const atMs = random.pick([2_500, 5_000]);
+  const atMs = random.pick([2_500, 4_500, 5_000, 6_000]);
   const burst = times(random.whole(25, 50), () => ({ atMs, tenant: "t0", key: newKey(), callMs: 80 }));
   const recipients = random.pick(["tenant", "custom"] as const);
   return { calls: 64, recipients, jobs: [slow, ...burst, ...bystanders(setting, 6)] };

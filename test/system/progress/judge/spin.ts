@@ -1,0 +1,33 @@
+import type { Books } from "./books.ts";
+import { tickMs } from "./waits.ts";
+
+const windowMs = 2_000;
+const statementsPerCall = 15;
+/** What a replica may ask while it has nothing to do, or waits for a limit. A loop without any wait reaches 250. */
+const statementsPerSecond = 120;
+
+/** Finds a replica that sends many statements for few calls. */
+export class Spin {
+  readonly #books: Books;
+  /** For each tick, how many statements each replica had sent. */
+  readonly #counts: (readonly number[])[] = [];
+
+  constructor(books: Books) {
+    this.#books = books;
+  }
+
+  /** Call it every `tickMs`. */
+  tick(counts: readonly number[]): void {
+    const { calls, time, faults } = this.#books;
+    this.#counts.push(counts);
+    const before = this.#counts.at(-1 - windowMs / tickMs);
+    if (before === undefined || faults.has("spin")) return;
+    for (const [replica, count] of counts.entries()) {
+      const statements = count - before[replica]!;
+      const own = calls.filter((call) => call.replica === replica && call.endedAt > time - windowMs).length;
+      if (statements <= statementsPerCall * own + (statementsPerSecond * windowMs) / 1_000) continue;
+      const text = `replica ${replica} sent ${statements} statements for ${own} calls in the ${windowMs} ms before ${time}`;
+      this.#books.fault("spin", text);
+    }
+  }
+}
