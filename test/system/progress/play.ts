@@ -83,7 +83,7 @@ export async function play(stage: Stage, scenario: Scenario): Promise<Played> {
     .finally(() => (isActing = false));
   while (books.time < longestMs && (isActing || !(await isDone()))) {
     await sleep(tickMs);
-    spin.tick(replicas.map((one) => one.link.statements));
+    spin.tick(replicas.map((one) => one.link.transactions));
     for (const entry of waits.tick().slice(0, 3))
       await network.outside((database) => reportWait(database, books, waits, entry));
   }

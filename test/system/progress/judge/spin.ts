@@ -2,14 +2,14 @@ import type { Books } from "./books.ts";
 import { tickMs } from "./waits.ts";
 
 const windowMs = 2_000;
-const statementsPerCall = 15;
+const transactionsPerCall = 8;
 /** What a replica may ask while it has nothing to do, or waits for a limit. A loop without any wait reaches 250. */
-const statementsPerSecond = 120;
+const transactionsPerSecond = 120;
 
-/** Finds a replica that sends many statements for few calls. */
+/** Finds a replica that begins many transactions for few calls. */
 export class Spin {
   readonly #books: Books;
-  /** For each tick, how many statements each replica had sent. */
+  /** For each tick, how many transactions each replica had begun. */
   readonly #counts: (readonly number[])[] = [];
 
   constructor(books: Books) {
@@ -23,10 +23,10 @@ export class Spin {
     const before = this.#counts.at(-1 - windowMs / tickMs);
     if (before === undefined || faults.has("spin")) return;
     for (const [replica, count] of counts.entries()) {
-      const statements = count - before[replica]!;
+      const transactions = count - before[replica]!;
       const own = calls.filter((call) => call.replica === replica && call.endedAt > time - windowMs).length;
-      if (statements <= statementsPerCall * own + (statementsPerSecond * windowMs) / 1_000) continue;
-      const text = `replica ${replica} sent ${statements} statements for ${own} calls in the ${windowMs} ms before ${time}`;
+      if (transactions <= transactionsPerCall * own + (transactionsPerSecond * windowMs) / 1_000) continue;
+      const text = `replica ${replica} began ${transactions} transactions for ${own} calls in the ${windowMs} ms before ${time}`;
       this.#books.fault("spin", text);
     }
   }

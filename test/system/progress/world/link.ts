@@ -12,6 +12,7 @@ export class Link {
   readonly wires = new Set<Wire>();
   isDown = false;
   statements = 0;
+  transactions = 0;
 
   constructor(network: Network) {
     this.network = network;
@@ -108,6 +109,7 @@ class Wire extends Duplex {
       ([kind]) => kind === kinds.query || kind === kinds.sync,
     ).length;
     this.#link.statements += statements;
+    if (!backend.isInTransaction && backend.unanswered === 0) this.#link.transactions++;
     if (statements > 0) this.#link.network.await(backend);
     backend.send(bytes, statements);
   }
