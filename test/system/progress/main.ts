@@ -42,7 +42,7 @@ function released(given: string): Promise<string> {
 const first = whole("seed", values.seed ?? "1");
 const seeds =
   values.only?.split(",").map((one) => whole("only", one)) ??
-  Array.from({ length: whole("seeds", values.seeds ?? "52") }, (_, n) => first + n);
+  Array.from({ length: whole("seeds", values.seeds ?? "56") }, (_, n) => first + n);
 const replicas = whole("replicas", values.replicas ?? (values.beside === undefined ? "1" : "3"));
 if (values.beside !== undefined && replicas < 2) throw new Error("--beside needs at least two replicas.");
 const parallel = Math.min(seeds.length, whole("parallel", values.parallel ?? String(availableParallelism())));

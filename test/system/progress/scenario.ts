@@ -35,6 +35,8 @@ export interface Plot {
   readonly recipients?: "tenant" | "custom" | undefined;
   readonly maxBatch?: number;
   readonly rateLimit?: { readonly max?: number; readonly maxPerTenant?: number } | undefined;
+  /** How many transactions a replica may begin in a second besides those for its calls, if fewer than usual. */
+  readonly idlePerSecond?: number;
   /** The routes of each replica. Default: all have `orders`. */
   readonly routes?: readonly (readonly string[])[];
 }

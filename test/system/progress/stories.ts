@@ -123,6 +123,15 @@ const loneLine: Story = ({ random }) => ({
   jobs: times(30, () => ({ atMs: 0, tenant: "t0", key: hotKey, callMs: random.whole(5, 20) })),
 });
 
+/** A tenant's line has effects in a slot that a slow call keeps, so a relay may ask for them again and again. */
+const lineBesideSlowCall: Story = ({ random, newKey }) => {
+  const slow = { atMs: 0, tenant: random.pick(["t0", "t2"]), key: hotKey, callMs: 5_500 };
+  const atMs = random.pick([0, 500]);
+  const line = times(14, () => ({ atMs, tenant: "t0", key: newKey(0.6), callMs: 20 }));
+  const rateLimit = { maxPerTenant: random.pick([3, 5]) };
+  return { calls: 16, rateLimit, idlePerSecond: 45, jobs: [slow, ...line] };
+};
+
 const twoRoutes: Story = (setting) => {
   const { random, replicas } = setting;
   const isSplit = replicas > 1 && random.chance(0.7);
@@ -151,9 +160,14 @@ const everyday: Story = (setting) => {
 
 const ofBoth = { busyKey, slowBesideQuick, sharedKeyName, everyday };
 const stories = [
-  ...Object.entries({ ...ofBoth, burstAfterSlowAnswer, batches, rateLimits, loneLine }).map(
-    (one) => ["relay", ...one] as const,
-  ),
+  ...Object.entries({
+    ...ofBoth,
+    burstAfterSlowAnswer,
+    batches,
+    rateLimits,
+    loneLine,
+    lineBesideSlowCall,
+  }).map((one) => ["relay", ...one] as const),
   ...Object.entries({ ...ofBoth, twoRoutes }).map((one) => ["worker", ...one] as const),
 ];
 

@@ -18,14 +18,15 @@ export class Spin {
 
   /** Call it every `tickMs`. */
   tick(counts: readonly number[]): void {
-    const { calls, time, faults } = this.#books;
+    const { calls, time, faults, scenario } = this.#books;
+    const { idlePerSecond = transactionsPerSecond } = scenario;
     this.#counts.push(counts);
     const before = this.#counts.at(-1 - windowMs / tickMs);
     if (before === undefined || faults.has("spin")) return;
     for (const [replica, count] of counts.entries()) {
       const transactions = count - before[replica]!;
       const own = calls.filter((call) => call.replica === replica && call.endedAt > time - windowMs).length;
-      if (transactions <= transactionsPerCall * own + (transactionsPerSecond * windowMs) / 1_000) continue;
+      if (transactions <= transactionsPerCall * own + (idlePerSecond * windowMs) / 1_000) continue;
       const text = `replica ${replica} began ${transactions} transactions for ${own} calls in the ${windowMs} ms before ${time}`;
       this.#books.fault("spin", text);
     }
