@@ -18,6 +18,9 @@ if (first === undefined || first.startsWith("-")) {
 } else if (first === "recovery") {
   const { benchRecovery } = await import("./recovery/main.ts");
   await benchRecovery(others);
+} else if (first === "waits") {
+  const { benchWaits } = await import("./waits/main.ts");
+  await benchWaits(others);
 } else if (first === "idle") {
   const { benchIdle } = await import("./idle.ts");
   await benchIdle(others);
