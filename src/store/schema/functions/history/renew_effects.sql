@@ -13,22 +13,35 @@ declare
   expires constant timestamptz := now_at + lifetime * interval '1 millisecond';
   answers text[] := '{}';
   queued bigint[] := '{}';
+  positions bigint[];
   h inbox.inbox_history;
   w inbox.waiting;
   f inbox.effect;
   new_slot smallint;
   last_outcome text;
 begin
-  if lifetime is not null then
-    -- As in resend_effects.
-    perform from inbox.inbox_history o where o.digest = any (digests) order by o.digest for update;
-    perform from inbox.effect o where o.digest = any (digests) order by o.digest for update;
-  end if;
+  while lifetime is not null loop
+    begin
+      -- A relay locks slots and then rows. In the other order, look_again below would deadlock with it.
+      perform from inbox.slot s
+        where (s.queue, s.slot) in (select o.consumer, inbox.slot_of(o.message_key, o.digest) from inbox.inbox_history o where o.digest = any (digests)
+                                    union all
+                                    select o.queue, o.slot from inbox.waiting o
+                                     where o.position = any (array(select e.position from inbox.effect e where e.digest = any (digests))))
+        order by s.queue, s.slot for no key update;
+      -- The first two as in resend_effects.
+      perform from inbox.inbox_history o where o.digest = any (digests) for update nowait;
+      perform from inbox.effect o where o.digest = any (digests) for update nowait;
+      positions := array(select o.position from inbox.effect o where o.digest = any (digests));
+      perform from inbox.waiting o where o.position = any (positions) for no key update nowait;
+      exit;
+    exception when lock_not_available then
+      -- An application's open transaction may have cancelled one of them. All locks are released here, so that no relay waits for it too.
+      perform pg_sleep(0.2);
+    end;
+  end loop;
   for n in 1 .. cardinality(digests) loop
     select o.* into f from inbox.effect o where o.digest = digests[n];
-    if lifetime is not null then
-      perform from inbox.waiting o where o.position = f.position for no key update;
-    end if;
     select o.* into w from inbox.waiting o where o.position = f.position;
     select o.* into h from (select * from inbox.inbox_history o where o.digest = digests[n] offset 0) o order by o.handled_at desc limit 1;
     select a.outcome into last_outcome from inbox.attempt a where a.digest = digests[n] order by a.at desc limit 1;
