@@ -1,6 +1,6 @@
 import type { AsyncResource } from "node:async_hooks";
 import type { Message } from "../message/message.ts";
-import type { HeldSlot } from "../queue/slot-leases.ts";
+import type { HeldLine } from "../queue/slot-leases.ts";
 import type { Claim } from "../store/ledger/claim.ts";
 import type { RecordPosition } from "../store/logs/log-position.ts";
 import type { HeldCopy } from "../store/queue/webhook-copies.ts";
@@ -19,7 +19,7 @@ import { requestStateOf, type RequestState, type WebhookLine } from "./stored-we
 export interface FromPending {
   /** The digest of its id, if it is stored under another. See `siblingDigest`. */
   readonly idDigest?: string | undefined;
-  readonly grant: HeldSlot;
+  readonly grant: HeldLine;
   readonly position: string;
   readonly attempts: number;
   readonly deferrals: number;

@@ -57,6 +57,9 @@ const origins = new WeakMap<Effect, string>();
 /** Returns the `origin` that an effect was stored with, if any. */
 export const originOf = (effect: Effect): string | undefined => origins.get(effect);
 
+/** The effects for which the default `recipientOf` has said that the tenant alone names the recipient. Wrappers pass only its name on. */
+export const namedByTenant = new WeakSet<Effect>();
+
 export function effectOf(destination: string, taken: TakenEffect): Effect {
   const { id, payload, sharesId = false } = taken;
   const text = (): string | null => {

@@ -7,9 +7,9 @@ import type { Verdict } from "../store/effects/settle.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { within } from "../util/within.ts";
 import { isAgain, isSent, kindOf, type Answer } from "./answer.ts";
+import type { Cancellations } from "./cancellations.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 import { withEnd } from "./effect-end.ts";
-import { orderOf } from "./effect.ts";
 import type { PauseMemory } from "./pause-memory.ts";
 import { isFresh, type Consequence, type Pause } from "./pause.ts";
 import { withShortPause, type Recipient } from "./recipients.ts";
@@ -23,6 +23,7 @@ export interface EffectsInHandParts {
   readonly slots: SlotLeases;
   readonly pause: Pause;
   readonly memory: PauseMemory;
+  readonly cancellations: Cancellations;
   readonly record: TrackRecord;
   readonly settler: Settler;
   readonly retryLimit: RetryLimit;
@@ -88,24 +89,29 @@ export class EffectsInHand {
 
   /** Whether an effect may be sent now. If not, `leave` it. */
   maySend(taken: TakenMessage): boolean {
-    const slot = this.#parts.slots.of(taken.lease);
-    if (this.#closed || slot === undefined || this.#parts.memory.isPausedByOperator) return false;
-    if (slot.stuck.size > 0 && slot.stuck.has(orderOf(taken))) return false;
-    return this.#parts.pause.waitMs(performance.now(), isFresh(taken)) === 0;
+    const { slots, memory, cancellations, pause } = this.#parts;
+    if (this.#closed || slots.of(taken)?.isStuck !== false || memory.isPausedByOperator) return false;
+    return !cancellations.has(taken.position) && pause.waitMs(performance.now(), isFresh(taken)) === 0;
   }
 
-  /** Whether `maySend` could miss that someone has paused the destination. Call `catchUp` then. */
-  get isOutdated(): boolean {
-    return this.#parts.memory.isOutdated;
+  /** When a take has handed out the effect, by `performance.now()`. */
+  takenAt(taken: TakenMessage): number {
+    return this.#parts.slots.of(taken)?.takenAt ?? -Infinity;
   }
 
-  /** Resolves when `maySend` is up to date, or says no to all of these effects. */
+  /** Whether `maySend` could miss that someone has paused the destination, or cancelled the effect. Call `catchUp` then. */
+  isOutdated(taken: TakenMessage): boolean {
+    return this.#parts.memory.isOutdated || this.#parts.cancellations.isOutdated(this.takenAt(taken));
+  }
+
+  /** Resolves when `maySend` is up to date, or says no, for each of these effects. */
   async catchUp(effects: readonly TakenMessage[]): Promise<void> {
-    const { memory } = this.#parts;
+    const { memory, cancellations } = this.#parts;
+    const isBehind = (): boolean => effects.some((taken) => this.isOutdated(taken) && this.maySend(taken));
     let asking: Promise<void> | undefined;
-    while (memory.isOutdated && effects.some((taken) => this.maySend(taken))) {
-      asking ??= memory.renew().then(async () => {
-        if (memory.isOutdated) await sleep(askAgainMs);
+    while (isBehind()) {
+      asking ??= (memory.isOutdated ? memory.renew() : cancellations.read()).then(async () => {
+        if (memory.isOutdated || cancellations.hasFailed) await sleep(askAgainMs);
         asking = undefined;
       });
       await within(asking, askAgainMs);
@@ -158,15 +164,15 @@ export class EffectsInHand {
     const { settings, record, settler, slots } = this.#parts;
     record.add(taken, verdict, cause);
     // An expired effect never holds its key, even if a renewal brings it back. Otherwise a key that is behind would stop sending.
-    if (verdict.action !== "settle") this.#holdKey(taken);
+    if (verdict.action !== "settle") slots.holdKey(taken);
     settler.add(withEnd(settings.name, taken, verdict));
     this.#countOpen(taken, -1);
-    slots.done(taken.lease);
+    slots.done(taken, { isWritten: false });
   }
 
-  /** Leaves an effect in its queue as it was. Later effects with its key, taken with the same lease, are not sent either. */
+  /** Leaves an effect in its queue as it was. Later effects of its line are not sent either. */
   leave(taken: TakenMessage): void {
-    this.#holdKey(taken);
+    this.#parts.slots.holdKey(taken);
     this.leaveLast(taken);
   }
 
@@ -175,7 +181,7 @@ export class EffectsInHand {
     const { slots, onRoom } = this.#parts;
     this.#size--;
     this.#countOpen(taken, -1);
-    slots.done(taken.lease);
+    slots.done(taken);
     onRoom();
   }
 
@@ -194,10 +200,6 @@ export class EffectsInHand {
     if (change < 0) this.#parts.retryLimit.release(position);
     this.#open += change;
     this.#openBytes += change * (payload?.byteLength ?? 0);
-  }
-
-  #holdKey(taken: TakenMessage): void {
-    this.#parts.slots.holdKey(taken.lease, orderOf(taken));
   }
 
   /**

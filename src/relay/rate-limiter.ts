@@ -77,11 +77,10 @@ export class RateLimiter {
     this.#calls = parts.sharedCalls ?? new Permits(Infinity);
   }
 
-  /** When to call `tendLines` again at the latest, in milliseconds. `undefined`: no tenant waits in line. */
-  get tendInMs(): number | undefined {
+  /** When to call `tendLines` again at the latest, in milliseconds. `Infinity`: no tenant waits in line. Call it also when a line in hand ends. */
+  get tendInMs(): number {
     if (this.#over.size > 0) return 0;
-    if (this.#turnAt === undefined) return undefined;
-    return this.#wasSending ? 10 : 1_000;
+    return this.#turnAt === undefined ? Infinity : 1_000;
   }
 
   /** Which limit effects wait for. */
@@ -135,12 +134,12 @@ export class RateLimiter {
 
   /**
    * Moves the effects of tenants that are over their limit out of the way, and brings back those whose turn it is. Resolves with the
-   * tenants whose effects may still be in the way. `isSending`: whether this relay leases slots, which are passed over.
+   * tenants whose effects may still be in the way. `lines`: those in this relay's hand, which are passed over.
    */
-  async tendLines(isSending: boolean): Promise<readonly string[]> {
+  async tendLines(lines: readonly string[]): Promise<readonly string[]> {
     const { context, destination, rate } = this.#parts;
     if (rate.maxPerTenant === undefined) return [];
-    this.#wasSending = isSending;
+    this.#wasSending = lines.length > 0;
     const over = [...this.#over];
     let inTheWay: readonly string[] = [];
     if (over.length > 0) {
@@ -153,13 +152,14 @@ export class RateLimiter {
         if (!inTheWay.includes(tenant) && this.#over.get(tenant) === at) this.#over.delete(tenant);
     }
     const count = Math.min(mostAsks * burstOf(rate.maxPerTenant), 1_000);
-    const turnInMs = await advanceLines(context.store, destination, count);
+    const hand = { workerId: context.guard.workerId, lines };
+    const turnInMs = await advanceLines(context.store, destination, { count, hand });
     this.#turnAt = turnInMs === undefined ? undefined : performance.now() + turnInMs;
     if (turnInMs !== undefined) await unpackBehindLines(context.store, destination);
     const tenants = [...this.#retrying];
     this.#retrying.clear();
     if (turnInMs !== undefined && tenants.length > 0)
-      await advanceLeastFailed(context.store, destination, { tenants, count });
+      await advanceLeastFailed(context.store, destination, { tenants, count, hand });
     return inTheWay;
   }
 

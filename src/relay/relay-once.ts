@@ -164,7 +164,8 @@ async function nextTurns(
 ): Promise<ReadonlyMap<string, number>> {
   const turns = new Map<string, number>();
   for (const [name, { rateLimit }] of Object.entries(destinations)) {
-    const turnInMs = rateLimit?.maxPerTenant === undefined ? undefined : await advanceLines(store, name, 1);
+    const turnInMs =
+      rateLimit?.maxPerTenant === undefined ? undefined : await advanceLines(store, name, { count: 1 });
     if (turnInMs !== undefined) turns.set(name, Math.max(0, Math.ceil(turnInMs)));
   }
   return turns;

@@ -11,8 +11,8 @@ export interface SettlerParts {
   readonly context: RelayContext;
   readonly destination: string;
   readonly slots: SlotLeases;
-  /** Called when so many verdicts are committed, and says whether slots were given back with them. */
-  readonly onSettled: (count: number, hasFreedSlots: boolean) => void;
+  /** Called when so many verdicts are committed, and finished slots are given back. */
+  readonly onSettled: (count: number) => void;
 }
 
 const retryMs = 200;
@@ -81,7 +81,7 @@ export class Settler {
         await this.#settle(verdicts, done);
         this.#failing = false;
         context.watch.works();
-        onSettled(verdicts.length, done.length > 0);
+        onSettled(verdicts.length);
       } catch (error) {
         this.#failing = true;
         this.#verdicts = [...verdicts, ...this.#verdicts];
@@ -102,6 +102,7 @@ export class Settler {
       return settle(context.store, { ...request, verdicts: verdicts.map(withoutDetails) });
     });
     slots.givenBack(done);
+    for (const verdict of verdicts) slots.written(verdict);
     publish("relay-settled", { destination, size: verdicts.length, gone: gone.length });
     await publishEnds(verdicts, gone, context.store);
   }

@@ -64,17 +64,18 @@ test("an effect that is left while its lease looks over still holds its key when
   await commit((client) => outbox.sendAll(client, [effect("a", { key: "k" }), effect("b", { key: "k" })]));
   const nothing = () => undefined;
   const lease = { queue: destinationQueue("there"), workerId: relayId, leaseMs: 60_000, maxSlots: 64 };
-  const slots = new SlotLeases({ store, ...lease, onFree: nothing, onError: nothing });
+  const slots = new SlotLeases({ store, ...lease, onError: nothing });
   t.after(() => slots.stop());
   const parts = {
     retryLimit: new RetryLimit(1),
     slots,
     onRoom: nothing,
+    cancellations: { has: () => false },
     memory: { isPausedByOperator: false },
     pause: { waitMs: () => 0 },
   };
   const hand = new EffectsInHand(parts as unknown as EffectsInHandParts);
-  const [a, b] = (await slots.take({ maxMessages: 2, maxBytes: 1e6, done: [] })).messages;
+  const [a, b] = (await slots.take({ maxMessages: 2, maxBytes: 1e6, done: [], onFree: nothing })).messages;
   assert.equal(hand.maySend(b!), true);
 
   const over = performance.now() + lease.leaseMs;
@@ -83,6 +84,6 @@ test("an effect that is left while its lease looks over still holds its key when
   hand.leave(a!);
   // As after the renewal: the lease is valid again.
   clock.mock.restore();
-  assert.notEqual(slots.of(b!.lease), undefined);
+  assert.notEqual(slots.of(b!), undefined);
   assert.equal(hand.maySend(b!), false);
 });

@@ -28,7 +28,6 @@ test("a slot that ends without a verdict is given back, however close to the end
     workerId: relayId,
     leaseMs: 600_000,
     maxSlots: 64,
-    onFree: () => settler.write(),
     onError,
   });
   onTestEnd(t, () => slots.stop());
@@ -41,16 +40,16 @@ test("a slot that ends without a verdict is given back, however close to the end
 
   for (let microtasks = 0; microtasks < 10; microtasks++) {
     await commit((client) => outbox.send(client, effect(`sent ${microtasks}`, { key: "b" })));
-    const { messages } = await slots.take({ maxMessages: 10, maxBytes: 1e9, done: [] });
+    const { messages } = await slots.take({ maxMessages: 10, maxBytes: 1e9, done: [], onFree: () => settler.write() });
     const [left, sent] = ["a", "b"].map((key) => messages.find((one) => one.key === key)!);
     assert.notEqual(left!.lease.slot, sent!.lease.slot);
     // As when a rate limit leaves an effect in its queue.
     afterWrite = () => {
       afterWrite = undefined;
-      afterMicrotasks(microtasks, () => slots.done(left!.lease));
+      afterMicrotasks(microtasks, () => slots.done(left!));
     };
     settler.add(verdict(sent!));
-    slots.done(sent!.lease);
+    slots.done(sent!, { isWritten: false });
     await until(() => slots.isEmpty);
   }
   assert.deepEqual(errors, []);

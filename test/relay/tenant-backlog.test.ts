@@ -87,13 +87,13 @@ test("a bundle does not hold other tenants up while a tenant's line fills each t
   await commit((tx) => bundle(place, tx, [effect("bundled", { tenant: "team" })]));
   await commit((tx) => outbox.send(tx, effect("single", { tenant: "quiet" })));
   const limiter = new RateLimiter({
-    context: { store, limits: relayLimits } as never,
+    context: { store, limits: relayLimits, guard: {} } as never,
     destination: "there",
     rate: { max: undefined, maxPerTenant: 50, perMs: 1_000 },
     sharedCalls: undefined,
     onIdle: () => undefined,
   });
-  await limiter.tendLines(false);
+  await limiter.tendLines([]);
   const taken = await takeEffects(store, "there", { maxMessages: 20 });
   assert.equal(taken.filter(({ tenant }) => tenant === "busy").length, 15);
   assert.deepEqual(

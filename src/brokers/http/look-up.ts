@@ -2,7 +2,7 @@
 import { ignore, InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { isAgain, refused, type Answer } from "../../relay/answer.ts";
-import type { Effect } from "../../relay/effect.ts";
+import { namedByTenant, type Effect } from "../../relay/effect.ts";
 import { answerOfError } from "../../relay/failure.ts";
 import { isThenable } from "../../util/is-thenable.ts";
 
@@ -53,6 +53,7 @@ export function recipientByUrl(url: (effect: Effect) => unknown): (effect: Effec
         { code: "INBOX_ONE_RECIPIENT" },
       );
     }
+    namedByTenant.add(effect);
     return effect.tenant;
   };
 }

@@ -13,8 +13,7 @@ export function leave(context: LaneContext, item: Item): void {
 
 /** Leaves the later messages of the item's key, which were taken with it, in the waiting queue. */
 export function leaveFollowers({ settings }: LaneContext, item: Item): void {
-  const key = item.order;
-  if (key !== undefined && settings.order !== "skip") item.pending?.grant.stuck.add(key);
+  if (item.pending !== undefined && settings.order !== "skip") item.pending.grant.isStuck = true;
 }
 
 /**
@@ -25,8 +24,7 @@ export const withoutBlocked = (stash: Stash, batch: Batch): Batch =>
   batch.filter((item) => {
     const key = item.order;
     if (key === undefined) return true;
-    if (item.pending !== undefined)
-      return !item.pending.grant.stuck.has(key) && item.pending.run?.begin() !== false;
+    if (item.pending !== undefined) return !item.pending.grant.isStuck && item.pending.run?.begin() !== false;
     if (!stash.has(key)) return true;
     stash.add(item, key, 0);
     return false;

@@ -17,7 +17,7 @@ export interface Feed {
 
 /** The taken webhooks of one key. */
 interface Hand {
-  /** Any of them. It is released last, so the worker keeps the key's slot until the round is over. */
+  /** Any of them. It is released last, so the worker keeps the key until the round is over. */
   readonly anchor: TakenMessage;
   /** Those that have not had their attempt, by position. */
   readonly open: Map<bigint, TakenMessage>;

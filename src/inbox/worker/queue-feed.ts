@@ -8,10 +8,12 @@ import { restoredOrigin } from "../../message/origin.ts";
 import { showValue } from "../../message/show-value.ts";
 import { publish } from "../../observe/events.ts";
 import { causeName } from "../../queue/retry-limit.ts";
-import { SlotLeases, type HeldSlot } from "../../queue/slot-leases.ts";
-import { TakePlanner, type TakePlan } from "../../queue/take-planner.ts";
-import { Wake } from "../../util/wake.ts";
+import type { Take } from "../../queue/next-step.ts";
+import { SlotLeases, type HeldLine } from "../../queue/slot-leases.ts";
+import { foundNothing, TakeLoop, type Found, type Room } from "../../queue/take-loop.ts";
+import { TakePlanner } from "../../queue/take-planner.ts";
 import { within } from "../../util/within.ts";
+import type { Sources } from "../../store/queue/routes.ts";
 import type { TakenMessage } from "../../store/queue/take.ts";
 import { idDigestBehind } from "../stored-webhooks/own-place.ts";
 import { isStoreAway } from "../failure/classify-error.ts";
@@ -31,6 +33,7 @@ import { StoredLines } from "../stored-webhooks/stored-lines.ts";
 import type { Processed } from "../outcome.ts";
 import { Prober, type LaneTime } from "../breaker/prober.ts";
 import type { RouteReport } from "../routing/route-report.ts";
+import type { Share } from "../share.ts";
 import type { Router } from "../routing/router.ts";
 
 const askForDecision: Handler = () => quarantine(needsDecisionText);
@@ -48,6 +51,8 @@ export interface QueueFeedParts {
   readonly wakeOthers: () => void;
   readonly workerId: string;
   readonly leaseMs: number;
+  /** Routes that share their leases do not wait for each other's slots. */
+  readonly share: Share;
   readonly format: Format | undefined;
   readonly onSettled: (processed: Processed) => void;
   /** Whether it looks only when it is woken, because its consumer or the scan of the schemas looks for it. */
@@ -74,18 +79,25 @@ const maxBytesInHand = 64 * 1024 * 1024;
 export class QueueFeed {
   readonly #parts: QueueFeedParts;
   readonly #slots: SlotLeases;
+  /** For each route that shares the leases and has room, its sources. */
+  readonly #served: Map<QueueFeed, Sources>;
   readonly #drain: Drain;
   readonly #prober: Prober;
   readonly #lines: StoredLines | undefined;
   readonly #inHand = new StoredInHand();
   readonly #planner = new TakePlanner();
-  readonly #wake = new Wake();
+  readonly #loop = new TakeLoop({
+    refresh: async () => this.#parts.context.pause.refresh(),
+    room: () => this.#room(),
+    take: (take) => this.#take(take),
+    lookAgainMs: (emptyTakes) => this.#lookAgainMs(emptyTakes),
+  });
   readonly #timers = new Set<NodeJS.Timeout>();
   readonly #longestIdleMs: number;
   #feeding: Promise<void> = Promise.resolve();
   #stopped = false;
-  /** Whether the last take found nothing. A message that ends then changes nothing, unless it frees its slot. */
-  #foundNothing = false;
+  /** Whether a line has ended since the last take. The next message of its key may belong to another route. */
+  #hasFreed = false;
   /** The lanes' last move before it gave back what waited for them. It takes nothing until they move or get room. */
   #stalledSince: number | undefined;
 
@@ -103,16 +115,11 @@ export class QueueFeed {
         submit: (taken, run) => this.#submit(taken, run),
         release: (taken, isHindered) => this.#giveBack(taken, isHindered),
       });
-    this.#slots = new SlotLeases({
-      store,
-      queue: name.consumer,
-      workerId,
-      leaseMs,
-      maxSlots,
-      onFree: () => this.#wake.wake(),
-      onError: (error) =>
-        settings.log.repeated("warn", "leases", `Leases were not renewed: ${settings.log.textOf(error)}`),
-    });
+    const onError = (error: unknown): void =>
+      settings.log.repeated("warn", "leases", `Leases were not renewed: ${settings.log.textOf(error)}`);
+    const leases = { store, queue: name.consumer, workerId, leaseMs, maxSlots, onError };
+    this.#slots = parts.share(`leases of ${name.consumer}`, () => new SlotLeases(leases));
+    this.#served = parts.share(`sources of ${name.consumer}`, () => new Map<QueueFeed, Sources>());
   }
 
   /** Messages from the queue that are being handled, or wait for a lane. */
@@ -122,17 +129,18 @@ export class QueueFeed {
 
   /** Whether it does nothing until it is woken or looks again. */
   get isIdle(): boolean {
-    return this.#wake.isWaiting && this.#inHand.size === 0 && this.#timers.size === 0;
+    return this.#loop.isIdle && this.#inHand.size === 0 && this.#timers.size === 0;
   }
 
   async start(): Promise<void> {
     await this.#parts.report?.update();
-    this.#feeding = this.#feed();
+    if (this.#parts.report !== undefined) this.wake();
+    this.#feeding = this.#loop.run();
   }
 
   /** There may be something to take now. */
   wake(): void {
-    this.#wake.wake();
+    this.#loop.expect();
   }
 
   /** There will be something to take in so many milliseconds. */
@@ -191,19 +199,20 @@ export class QueueFeed {
   stop(): void {
     this.#stopped = true;
     for (const timer of this.#timers) clearTimeout(timer);
-    this.#wake.wake();
+    this.#loop.stop();
     this.#drain.end();
   }
 
   /** Gives back all slots. Call it when no lane is working any more. Never rejects. */
   async close(): Promise<void> {
     await this.#feeding;
+    this.#served.delete(this);
     await this.#lines?.finished();
     this.#slots.stop();
     const done = this.#slots.finished();
     if (done.length === 0) return;
     try {
-      await this.#slots.take({ maxMessages: 0, maxBytes: 0, done });
+      await this.#slots.take({ maxMessages: 0, maxBytes: 0, done, onFree: ignore });
     } catch (error) {
       // The leases run out. The next worker then takes this one for dead: it is careful, and loses nothing.
       this.#parts.context.settings.log.warn(
@@ -212,42 +221,35 @@ export class QueueFeed {
     }
   }
 
-  async #feed(): Promise<void> {
-    const { context, isPolled, report } = this.#parts;
-    let idleMs = shortestIdleMs;
-    if (report === undefined) await this.#wake.wait();
-    while (!this.#stopped) {
-      await this.#parts.context.pause.refresh();
-      const plan = this.#plan();
-      if (plan === undefined) {
-        this.#foundNothing = false;
-        await this.#wake.wait(this.#longestIdleMs);
-        continue;
-      }
-      const mayHaveMore = await this.#take(plan);
-      // A poll does not tell when other workers have finished what a drain waits for.
-      const looksAgain = !isPolled || this.#drain.isWaiting;
-      // Another route may have locked a slot for a moment, so a route's worker tries twice more.
-      const triesAgain = context.settings.route !== undefined && idleMs <= 2 * shortestIdleMs;
-      const waitMs = looksAgain ? idleMs : triesAgain ? idleMs * Math.random() : undefined;
-      const forMs = Math.min(waitMs ?? Infinity, this.#prober.gate.againInMs ?? Infinity);
-      const woken = mayHaveMore || (await this.#wake.wait(forMs === Infinity ? undefined : forMs));
-      idleMs = woken ? shortestIdleMs : Math.min(looksAgain ? this.#longestIdleMs : Infinity, idleMs * 2);
-    }
+  #lookAgainMs(emptyTakes: number): number {
+    const idleMs = shortestIdleMs * 2 ** (emptyTakes - 1);
+    // A poll does not tell when other workers have finished what a drain waits for.
+    const looksAgain = !this.#parts.isPolled || this.#drain.isWaiting;
+    // Another route may have locked a slot for a moment, so a route's worker tries twice more.
+    const triesAgain = this.#parts.context.settings.route !== undefined && emptyTakes <= 2;
+    const waitMs = looksAgain || triesAgain ? Math.min(idleMs, this.#longestIdleMs) : Infinity;
+    return Math.min(waitMs, this.#prober.gate.againInMs ?? Infinity);
   }
 
   #staysStalled(): boolean {
     return this.#stalledSince !== undefined && this.#stalledSince === this.#parts.lanes.stillSince();
   }
 
-  #plan(): TakePlan | undefined {
+  #room(): Room {
     const { settings, pace } = this.#parts.context;
     const { size, bytes, lanes } = this.#inHand;
-    if (bytes > maxBytesInHand / 2) return undefined;
+    const fits = bytes <= maxBytesInHand / 2;
     const most = this.#mostInHand();
     const gap = this.#planner.gap((pace.messageMs * size) / Math.max(1, lanes));
     const idle = Math.round(settings.mostLanes * (1 + 2 * gap)) - lanes;
-    return this.#planner.plan({ most, isLow: size <= most / 2, idle, itemMs: pace.messageMs });
+    const hand = { most, isLow: size <= most / 2, idle, itemMs: pace.messageMs };
+    return {
+      plan: fits ? this.#planner.plan(hand) : undefined,
+      hasNoneWaiting: fits && idle === 0,
+      closedMs: 0,
+      hasOpenSlots: this.#slots.hasOpen,
+      hasFinishedSlots: this.#slots.finished().length > 0,
+    };
   }
 
   #mostInHand(): number {
@@ -263,8 +265,7 @@ export class QueueFeed {
     );
   }
 
-  /** Resolves with true if there may be more to take. */
-  async #take(plan: TakePlan): Promise<boolean> {
+  async #take({ plan, slots }: Take): Promise<Found> {
     const { context, router, isEnding, wakeOthers, due } = this.#parts;
     const beganAt = performance.now();
     try {
@@ -274,17 +275,24 @@ export class QueueFeed {
       const isPaused = context.pause.isOn;
       const isStalled = this.#staysStalled();
       if (!isPaused) await this.#prober.probe(sources, isEnding());
-      const done = this.#slots.finished();
+      const [done, hasFreed] = [this.#slots.finished(), this.#hasFreed];
+      this.#hasFreed = false;
       const maxBytes = maxBytesInHand - this.#inHand.bytes;
+      const maxMessages = isPaused || isStalled ? 0 : plan.maxMessages;
+      this.#served.set(this, maxMessages > 0 ? sources : []);
+      const served = [...this.#served.values()];
       const { messages, more } = await this.#slots.take({
         ...plan,
-        maxMessages: isPaused || isStalled ? 0 : plan.maxMessages,
+        maxMessages,
+        // A scheduled call ends when it finds nothing, so it cannot leave a slot to others for a moment.
+        served: this.#parts.isScheduled || served.includes("all") ? "all" : served.flat(),
         maxBytes,
         done,
         sources,
+        slots,
+        onFree: this.#onFree,
       });
-      this.#foundNothing = messages.length === 0 && !isStalled;
-      if (done.length > 0 && router.hasNeighbours) wakeOthers();
+      if (hasFreed && router.hasNeighbours) wakeOthers();
       if (messages.length > 0) publish("taken", { consumer: context.name.consumer, size: messages.length });
       for (const source of new Set(messages.map(({ source = "" }) => source))) {
         const warning = router.standsInFor?.(source);
@@ -292,7 +300,7 @@ export class QueueFeed {
       }
       due?.took(
         messages.map(({ position }) => position),
-        isPaused || (this.#slots.isEmpty && !more),
+        isPaused || (this.#slots.isEmpty && !more && plan.maxMessages > 0 && slots !== "own"),
       );
       for (const message of messages) this.#inHand.add(message);
       const admitted = isEnding() || this.#parts.isScheduled ? messages : await this.#withinLimit(messages);
@@ -300,7 +308,7 @@ export class QueueFeed {
       else for (const message of admitted) this.#submit(message, undefined);
       this.#planner.took(plan, { count: messages.length, ms: performance.now() - beganAt });
       await this.#drain.check();
-      return !isStalled && (messages.length > 0 || more);
+      return { count: messages.length, more };
     } catch (error) {
       if (due !== undefined) {
         if (!isStoreAway(error) || !(await within(context.waitForStore(error), briefOutageMs)))
@@ -312,9 +320,14 @@ export class QueueFeed {
           "take",
           `No messages were taken: ${context.settings.log.textOf(error)}`,
         );
-      return false;
+      return foundNothing;
     }
   }
+
+  readonly #onFree = (): void => {
+    this.#hasFreed = true;
+    this.wake();
+  };
 
   /** Gives back the retries that have no room, and resolves with the other messages. If that rejects, it gives back all. */
   async #withinLimit(taken: readonly TakenMessage[]): Promise<readonly TakenMessage[]> {
@@ -327,22 +340,22 @@ export class QueueFeed {
   }
 
   #submit(taken: TakenMessage, run: LineRun | undefined): void {
-    const slot = this.#slots.of(taken.lease);
-    const item = slot === undefined || this.#stopped ? undefined : this.#itemOf(taken, slot, run);
+    const line = this.#slots.of(taken);
+    const item = line === undefined || this.#stopped ? undefined : this.#itemOf(taken, line, run);
     if (item === undefined) return run === undefined ? this.#giveBack(taken, false) : run.done(undefined);
     if (run !== undefined) this.#parts.due?.runs(taken.position);
     if (taken.sealed === undefined) this.#parts.lanes.submit(item);
     else void this.#keepSealed(item, taken.sealed);
   }
 
-  #giveBack({ position, lease }: TakenMessage, isHindered: boolean): void {
-    const slot = isHindered ? this.#slots.of(lease) : undefined;
-    if (slot !== undefined) slot.hindered = true;
-    this.#parts.due?.released(position, undefined);
-    this.#release({ position, lease });
+  #giveBack(taken: TakenMessage, isHindered: boolean): void {
+    const line = isHindered ? this.#slots.of(taken) : undefined;
+    if (line !== undefined) line.hindered = true;
+    this.#parts.due?.released(taken.position, undefined);
+    this.#release(taken);
   }
 
-  #itemOf(taken: TakenMessage, grant: HeldSlot, run: LineRun | undefined): Item | undefined {
+  #itemOf(taken: TakenMessage, grant: HeldLine, run: LineRun | undefined): Item | undefined {
     const { context, format, onSettled } = this.#parts;
     const handler = taken.needsDecision === true ? askForDecision : this.#parts.handler;
     const { tenant, producer, id, key, type, time, headers, payload } = taken;
@@ -391,8 +404,9 @@ export class QueueFeed {
   #release(taking: Taking): void {
     this.#inHand.remove(taking);
     this.#prober.gate.limit.release(taking.position);
-    this.#slots.done(taking.lease);
-    // There may be room for more, in other slots.
-    if (!this.#foundNothing || this.#inHand.size === 0) this.#wake.wake();
+    this.#slots.done(taking);
+    // A line whose lease was lost ends without `onFree`.
+    if (this.#inHand.size === 0) this.wake();
+    else this.#loop.poke();
   }
 }

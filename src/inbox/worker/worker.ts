@@ -226,6 +226,8 @@ export function createWorker({
     wakeOthers: wakers.wakeAll,
     workerId: guard.workerId,
     leaseMs,
+    // A schema's store ends with its worker, so it cannot renew the leases of other routes.
+    share: isShared && host === undefined ? share : unshared,
     format: options.format,
     onSettled: told.onPendingSettled,
     isPolled: host !== undefined || watch.polls,

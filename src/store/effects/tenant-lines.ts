@@ -4,7 +4,7 @@ import { numberArray, textArray } from "../array.ts";
 import { onlyValue, queryByIndex, transaction, type StoreCore } from "../connection.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 
-/** Stands for the next turn if all first effects are in leased slots. */
+/** Stands for the next turn if none of the first effects can be taken now. */
 const passedOverMs = 10_000;
 
 /**
@@ -52,7 +52,7 @@ with recursive tenants as (
 select t.tenant from tenants t where t.tenant is not null`;
 
 /**
- * By waiting_held. Effects in a leased slot cannot be taken, so those behind them go first. Each gets its own microsecond, which keeps
+ * By waiting_held. Effects of a key in hand, or in a slot of another relay, cannot be taken, so those behind them go first. Each gets its own microsecond, which keeps
  * the order of a key. One that is overdue gets a new time, because the marks of its slot may have passed the old one.
  */
 const advanceSqlBy = (order: string, only = "true"): string => `
@@ -66,7 +66,10 @@ with first as materialized (
                             from inbox.waiting w
                            where w.queue = $1::text and w.tenant = t.tenant and w.due_at = w.held_until
                            order by w.position limit $2::int + 1000) l
-          where l.slot <> all (array(select s.slot from inbox.slot s where s.queue = $1::text and s.leased_until > statement_timestamp()))
+          where l.slot <> all (array(select s.slot from inbox.slot s
+                                      where s.queue = $1::text and s.leased_until > statement_timestamp()
+                                        and s.worker_id is distinct from $4::text::uuid))
+            and coalesce(t.tenant || chr(1) || l.message_key, l.position::text) <> all ($5::text::text[])
             and ${only}
           order by ${order} limit $2::int) f
 ), free as materialized (
@@ -106,6 +109,17 @@ export async function holdBack(
   return rows.map(({ tenant }) => tenant);
 }
 
+/** A relay, and the `lineOf` of each effect in its hand. */
+export interface RelayHand {
+  readonly workerId?: string;
+  readonly lines: readonly string[];
+}
+
+const handValues = ({ workerId, lines }: RelayHand = { lines: [] }): readonly unknown[] => [
+  workerId,
+  textArray(lines),
+];
+
 /**
  * Makes the first `count` effects of each line due when their tenant has its turn. Resolves with the milliseconds until the next turn, or
  * with `undefined` if no tenant has a line.
@@ -113,13 +127,18 @@ export async function holdBack(
 export async function advanceLines(
   store: StoreCore,
   destination: string,
-  count: number,
+  { count, hand }: { readonly count: number; readonly hand?: RelayHand },
 ): Promise<number | undefined> {
   const queue = destinationQueue(destination);
   const lines = await queryByIndex<{ tenant: string }>(store, tenantsSql, [queue]);
   if (lines.length === 0) return undefined;
   return onlyValue(
-    queryByIndex(store, advanceSql, [queue, count, textArray(lines.map(({ tenant }) => tenant))]),
+    queryByIndex(store, advanceSql, [
+      queue,
+      count,
+      textArray(lines.map(({ tenant }) => tenant)),
+      ...handValues(hand),
+    ]),
   );
 }
 
@@ -127,12 +146,17 @@ export async function advanceLines(
 export async function advanceLeastFailed(
   store: StoreCore,
   destination: string,
-  { tenants, count }: { readonly tenants: readonly string[]; readonly count: number },
+  {
+    tenants,
+    count,
+    hand,
+  }: { readonly tenants: readonly string[]; readonly count: number; readonly hand?: RelayHand },
 ): Promise<void> {
   await queryByIndex(store, advanceLeastFailedSql, [
     destinationQueue(destination),
     count,
     textArray(tenants),
+    ...handValues(hand),
   ]);
 }
 

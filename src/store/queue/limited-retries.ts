@@ -38,3 +38,20 @@ export const recallRetries = (store: StoreCore, positions: readonly string[], co
       lookAgain(connection, positions),
     ]);
   });
+
+/** By primary key. Another relay may have tried an effect since, and then its time is a backoff. */
+const callBackSql = `
+update inbox.waiting w set due_at = statement_timestamp()
+ where w.position = any (array(select o.position from inbox.waiting o
+                                where o.position = any (array(select unnest($1::text::bigint[])))
+                                  and o.due_at > statement_timestamp() and o.due_at = o.put_off_until
+                                  for update skip locked))`;
+
+/** Makes effects due now that a relay has put off because their recipient was busy or paused. */
+export const callBackEffects = (store: StoreCore, positions: readonly string[]): Promise<void> =>
+  transaction(store, async (connection) => {
+    await Promise.all([
+      connection.rows(callBackSql, [numberArray(positions)]),
+      lookAgain(connection, positions),
+    ]);
+  });

@@ -38,6 +38,24 @@ export interface TakenMessage extends StoredMessage, InHand {
 export const tenantKeyOf = ({ tenant, key }: TakenMessage): string | undefined =>
   key === undefined ? undefined : `${tenant}\0${key}`;
 
+/** Names the rows that must stay in order: those of one tenant and key, or one row without a key. The SQL function `line_of` hashes this. */
+export const lineOf = ({ tenant, key, position }: TakenMessage): string =>
+  key === undefined ? position : `${tenant}\x01${key}`;
+
+/** The slots that a worker leases already, and to which a take may add rows. */
+export interface TopUp {
+  /** `positions`: all its rows in hand. `busy`: the lines that must get no more rows. */
+  readonly slots: readonly {
+    readonly lease: Lease;
+    readonly positions: readonly string[];
+    readonly busy: readonly string[];
+  }[];
+  /** Grows with each take of the worker. */
+  readonly number: number;
+  /** For effects: whether these slots take turns with the free ones. Otherwise they come last. */
+  readonly isInTurn: boolean;
+}
+
 export interface TakeRequest {
   readonly workerId: string;
   readonly leaseMs: number;
@@ -53,6 +71,9 @@ export interface TakeRequest {
   readonly sources?: Sources | undefined;
   /** For effects: the tenants whose effects to leave in the queue. */
   readonly passOver?: readonly string[] | undefined;
+  /** The sources of all routes that share this worker's leases. It gives way to the processes of other routes. Default: all. */
+  readonly served?: Sources;
+  readonly topUp?: TopUp;
   /** Leases to give back first. */
   readonly done: readonly Lease[];
 }
@@ -68,6 +89,11 @@ const columns = `slot, token, suspect, expired, waited_ms as "waitedMs", t."posi
        payload_hex as "payloadHex", payload_key_id as "keyId", fingerprint, fingerprint_mode as "fingerprintMode",
        source, last_code as "lastCode"`;
 
+const parameters = `$1::text, $2::text::uuid, $3::int, $4::int, $5::int, $6::text::bigint, $7::text::smallint[],
+       $8::text::bigint[], $9::text::text[], $10::int, $11::boolean`;
+const topUpParameters = `$12::text::smallint[], $13::text::bigint[], $14::text::bigint, $15::text::bigint[],
+       $16::text::smallint[], $17::text::text[]`;
+
 /**
  * Slots by their primary key, what is in them by `waiting_ready`, `waiting_scheduled` and `parked_key_due`: three probes a
  * slot if there is nothing to do. Each begins at the slot's mark, not at the first entry of the index. With a snapshot open
@@ -76,19 +102,21 @@ const columns = `slot, token, suspect, expired, waited_ms as "waitedMs", t."posi
  */
 const takeSql = `
 select ${columns}
-  from inbox.take_spread($1::text, $2::text::uuid, $3::int, $4::int, $5::int, $6::text::bigint, $7::text::smallint[],
-                         $8::text::bigint[], $9::text::text[], $10::int, $11::boolean) t`;
+  from inbox.take_spread_more(${parameters}, ${topUpParameters}, $18::text::text[]) t`;
 
 /** A function, because a join here would not see effects that were committed while the statement ran. */
-const takeEffectsSql = `
+const withDeadlines = (call: string): string => `
 with taken as materialized (
   select ${columns}, may_have_deadline
-    from inbox.take_effects_spread($1::text, $2::text::uuid, $3::int, $4::int, $5::int, $6::text::bigint, $7::text::smallint[],
-                                   $8::text::bigint[], $9::text::text[], $10::int, $11::boolean) t)
+    from ${call} t)
 select t.*, d.left_ms as "leftMs", d.tried_ms as "triedMs", d.unclear
   from taken t
   left join inbox.deadlines(array(select "position"::bigint from taken where may_have_deadline),
                             array(select "position"::bigint from taken where suspect)) d on d.effect = t."position"`;
+const takeEffectsSql = withDeadlines(`inbox.take_effects_spread(${parameters})`);
+const topUpEffectsSql = withDeadlines(
+  `inbox.take_effects_spread_more(${parameters}, ${topUpParameters}, $18::boolean)`,
+);
 
 /** By quarantine_digest and quarantine_repaired. A purge keeps the entries of a message that waits. */
 const givenBackSql = `
@@ -112,11 +140,12 @@ interface TakenRow
   readonly unclear?: boolean | undefined;
 }
 
-/** Gives slots back, leases free ones that have work, and resolves with what can be processed in them, oldest first. */
+/** Gives slots back, leases free ones that have work, tops up its own, and resolves with what can be processed in them, oldest first. */
 export async function take(store: StoreCore, queue: string, request: TakeRequest): Promise<Taken> {
   const { workerId, leaseMs, maxSlots, maxMessages, maxBytes, done, sources = "all", passOver } = request;
   const askedAt = performance.now();
-  const rows = await queryCommitted<TakenRow>(store, queue.startsWith(">") ? takeEffectsSql : takeSql, [
+  const { served = "all", topUp = { slots: [], number: 0, isInTurn: true } } = request;
+  const values = [
     queue,
     workerId,
     leaseMs,
@@ -128,12 +157,33 @@ export async function take(store: StoreCore, queue: string, request: TakeRequest
     passOver === undefined ? sourcesParameter(sources) : textArray(passOver),
     request.maxOfSlot ?? maxMessages,
     request.oldestFirst === true,
-  ]);
+  ];
+  const [sql, more] = !queue.startsWith(">")
+    ? [takeSql, [...topUpValues(topUp), sourcesParameter(served)]]
+    : topUp.slots.length > 0
+      ? [topUpEffectsSql, [...topUpValues(topUp), topUp.isInTurn]]
+      : [takeEffectsSql, []];
+  const rows = await queryCommitted<TakenRow>(store, sql, [...values, ...more]);
   // An empty row only says that there is more to look through.
   const taken = rows.filter(({ position }) => position !== undefined);
   const messages = await Promise.all(taken.map((row) => toMessage(store.sealer, row, { queue, askedAt })));
   const checked = await withNeedsDecision(store, queue, messages.sort(byPosition));
   return { messages: checked, more: taken.length < rows.length };
+}
+
+function topUpValues({ slots, number }: TopUp): readonly string[] {
+  // The position of a row without a key already names its line.
+  const keys = slots.flatMap(({ lease, busy }) =>
+    busy.filter((name) => name.includes("\x01")).map((name) => ({ slot: lease.slot, name })),
+  );
+  return [
+    numberArray(slots.map(({ lease }) => lease.slot)),
+    numberArray(slots.map(({ lease }) => lease.token)),
+    String(number),
+    numberArray(slots.flatMap(({ positions }) => positions)),
+    numberArray(keys.map(({ slot }) => slot)),
+    textArray(keys.map(({ name }) => name)),
+  ];
 }
 
 /** By primary key. */

@@ -640,10 +640,24 @@ create table inbox.slot (
   next_xmax xid8,
   -- When the slot was last searched from its beginning. This happens once a minute and finds what was committed behind a mark.
   whole_at timestamp with time zone,
-  -- The effects that were handed out with the last lease. Null: there was no lease since this column exists.
+  -- The rows that were handed out with the last lease, less those that were done at its last top-up. Null: there was no lease since this column exists, or for messages since 0.12.0.
   in_hand bigint[],
-  -- Effects that were in hand when a lease ran out. Their relay may have sent them, or may still do so.
+  -- Rows that were in hand when a lease ran out. One of them may have killed its process. A relay may have sent them, or may still do so.
   lost bigint[],
+  -- The token of the lease, and the number that its worker gave the take. A take that arrives after a later one adds nothing.
+  last_top_up bigint[],
+  -- Since when the first row of in_hand has been in hand. Null: the lease has had no top-up, so that is taken_at.
+  first_taken_at timestamp with time zone,
+  -- Each ready row before this position belongs to one of passed_lines, and does not come before the passed_at of that line. See pass_over.
+  passed_to bigint,
+  passed_lines bigint[],
+  passed_at bigint[],
+  -- passed_to may move up to this position once every transaction below next_passed_xmax has ended.
+  next_passed bigint,
+  next_passed_xmax xid8,
+  -- Sources whose messages have waited for this lease. If the worker does not take them all, it gets no top-up. After the lease, the slot is theirs until wanted_until.
+  wanted_for text[],
+  wanted_until timestamp with time zone,
   constraint slot_pkey PRIMARY KEY (queue, slot)
 ) with (fillfactor=50);
 

@@ -45,6 +45,15 @@ const hasSettled = `(
                 and (r.report ->> 'lastSentMs')::float8 < $2::float8))`;
 
 /**
+ * Whether the slot `s` has had its first row in hand since before the cut, while no other slot was taken. Its top-ups then say nothing
+ * about that row. By the primary keys.
+ */
+const isOnlyToppedUp = `(
+  s.leased_until is not null and s.first_taken_at <= cut.at
+  and exists (select from inbox.waiting f where f.position = s.in_hand[1] offset 0)
+  and not exists (select from inbox.slot o where o.queue = s.queue and o.slot <> s.slot and o.taken_at > cut.at offset 0))`;
+
+/**
  * An archive stores the messages of a source, and has never had a worker. Of a source that has ended, only the route is left.
  * Release 0.1.0 stored only their origin.
  */
@@ -62,7 +71,8 @@ export const overdueSql = (heads: string): string => `
 select h.queue, h.source, (extract(epoch from statement_timestamp() - min(h.since)) * 1000)::float8 as for_ms,
        bool_or(exists (select from inbox.slot s
                         where s.queue = h.queue and s.slot = coalesce(h.slot, s.slot)
-                          and (s.taken_at > cut.at or (s.leased_until > statement_timestamp() and ${hasSettled})))) as drains
+                          and case when ${isOnlyToppedUp} then false
+                                   else s.taken_at > cut.at or (s.leased_until > statement_timestamp() and ${hasSettled}) end)) as drains
   from (select statement_timestamp() - $2::float8 * interval '1 millisecond' as at) cut
   join (select n.queue, h.slot, h.source, h.digest, greatest(h.since, n.resumed_at) as since
           from ${runningQueues} cross join lateral (${heads}) h) h on h.since < cut.at

@@ -103,6 +103,10 @@ export const effectOperations: Operations = {
     await takeEffects(store, "limited", { passOver: ["a"] });
     await holdBack(store, "limited", { waitsMs: new Map([["a", 0]]), most: 100 });
     await advanceLeastFailed(store, "limited", { tenants: ["a"], count: 1 });
-    return [await allowed("a"), await allowed("b"), (await advanceLines(store, "limited", 1)) !== undefined];
+    return [
+      await allowed("a"),
+      await allowed("b"),
+      (await advanceLines(store, "limited", { count: 1 })) !== undefined,
+    ];
   },
 };

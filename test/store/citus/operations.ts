@@ -7,6 +7,7 @@ import { rekeyOperations } from "./rekey-operations.ts";
 import { replayedHistoryOperations } from "./replayed-history-operations.ts";
 import { resendOperations } from "./resend-operations.ts";
 import { routeOperations } from "./route-operations.ts";
+import { topUpOperations } from "./top-up-operations.ts";
 
 /** Every operation that sends SQL. `statements.test.ts` finds statements that none of them sends. */
 export const operations: Operations = {
@@ -19,4 +20,5 @@ export const operations: Operations = {
   ...effectOperations,
   ...rekeyOperations,
   ...resendOperations,
+  ...topUpOperations,
 };

@@ -126,7 +126,7 @@ export const ownText: Readonly<Record<string, string>> = {
   route: "consumer source",
   route_tally: "consumer source outcome",
   schema_pattern: "consumer pattern",
-  slot: "queue",
+  slot: "queue wanted_for",
   source: "consumer source history copy_name route",
   tally: "consumer outcome",
   timeline: "server",

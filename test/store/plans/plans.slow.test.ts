@@ -142,6 +142,7 @@ for (const [driver, truncate] of [
         "finish",
         "settle",
         "take_spread",
+        "pass_over",
         "take_effects_spread",
         "retention/old-effects.ts",
       ])

@@ -9,7 +9,7 @@ const events = ["begun", "claimed", "handled", "committed", "taken", "outcome", 
 const writes = [
   { point: "commit sent", text: "commit", leaves: true },
   // Later ones are sent by the name under which this one is prepared.
-  { point: "taking", text: ".take_spread(", leaves: false },
+  { point: "taking", text: ".take_spread_more(", leaves: false },
   { point: "attempt", text: ".attempt (queue", leaves: false },
   { point: "quarantine", text: ".quarantine as q", leaves: false },
 ] as const;

@@ -29,14 +29,15 @@ begin
      where w.position = entry.position;
     return 'reopened';
   end if;
-  -- A worker is applying a copy if it leases its slot. A probe of a handler that fails or refuses everything promises nothing.
+  -- A worker is applying a copy if it has it in hand. A probe of a handler that fails or refuses everything promises nothing.
   return (select 'awaited' from inbox.waiting w
            where w.position = any (places) and w.failed_deliveries is not null and w.state || '' in ('ready', 'scheduled')
              and not exists (select from inbox.parked_key k
                               where k.queue = w.queue and k.tenant = w.tenant and k.message_key = w.message_key offset 0)
              and (w.last_code || '' = 'consumer-failing'
                   or not exists (select from inbox.slot s
-                                  where s.queue = w.queue and s.slot = w.slot and s.leased_until > now_at offset 0))
+                                  where s.queue = w.queue and s.slot = w.slot and s.leased_until > now_at
+                                    and coalesce(w.position = any (s.in_hand), true) offset 0))
            limit 1);
 end
 $$;

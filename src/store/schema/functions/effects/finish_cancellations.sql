@@ -1,5 +1,5 @@
--- In a slot that the caller has locked and nobody leases: withdraws effects that were cancelled while in hand, and lets the keys
--- of cancelled effects go on.
+-- In a slot that the caller has locked: withdraws effects that were cancelled while in hand, unless they are still there, and lets
+-- the keys of cancelled effects go on.
 create or replace function inbox.finish_cancellations(queue_name text, slot_number smallint, lost bigint[])
 returns void
 language plpgsql
@@ -13,6 +13,8 @@ declare
 begin
   for one in select c.* from inbox.cancellation c where c.queue = queue_name and c.slot = slot_number loop
     if one.pending then
+      continue when exists (select from inbox.slot s
+                             where s.queue = queue_name and s.slot = slot_number and s.leased_until is not null and one.position = any (s.in_hand));
       perform from inbox.waiting w where w.position = one.position and w.state <> 'discarded' for update skip locked;
       if found then
         perform inbox.withdraw_by(queue_name, one.position, coalesce(one.position = any (lost), false), one.cancelled_by);

@@ -1,4 +1,4 @@
--- The effects of a slot that a relay has taken, and whose outcome it has not recorded.
+-- The rows of a slot that a relay or worker has taken, and whose outcome it has not recorded.
 create or replace function inbox.hand_of(queue_name text, slot_number smallint)
 returns bigint[]
 language plpgsql

@@ -175,7 +175,7 @@ begin
            worker_id = case when v.hand is null then s.worker_id else worker end,
            taken_at = case when v.hand is null then s.taken_at else started end,
            taken_to = coalesce(v.hand[cardinality(v.hand)], s.taken_to),
-           in_hand = coalesce(v.hand, s.in_hand),
+           in_hand = coalesce(v.hand, s.in_hand), first_taken_at = null,
            whole_at = case when v.whole or s.whole_at is null then started else s.whole_at end,
            ready_from = least(v.hand[1], greatest(s.ready_from, case when v.settled then least(s.next_ready, seen.bundle) end)),
            due_from = greatest(s.due_from, case when v.settled then s.next_due end),

@@ -30,7 +30,7 @@ begin
     into used
     from inbox.retention_guard g,
          (select max(l.lease_token) as lease, max(l.next_xmax::text::numeric)::text::xid8 as next_xmax,
-                 nullif(max(greatest(l.ready_from, l.next_ready, l.taken_to, l.suspect_to)), 0) as position
+                 nullif(max(greatest(l.ready_from, l.next_ready, l.taken_to, l.suspect_to, l.next_passed - 1)), 0) as position
             from inbox.slot l) s;
   -- Before the mark: a claim reads the generation only if there is a mark.
   perform inbox.raise_sequence('inbox.generation', used.generation);

@@ -39,6 +39,8 @@ begin
       returning w.position
     )
     select min(turned.position) into freed from turned;
+    update inbox.slot s set passed_to = freed
+     where s.queue = queue_name and s.slot = inbox.slot_of(key_name, null) and s.passed_to > freed;
   elsif head.state is not null then
     update inbox.parked_key k set due_at = coalesce(head.due_at, 'infinity')
      where k.queue = queue_name and k.tenant = tenant_name and k.message_key = key_name

@@ -18,7 +18,8 @@ begin
   looked_at := clock_timestamp();
   update inbox.slot s
      set ready_from = least(s.ready_from, moved.first), next_ready = least(s.next_ready, moved.first),
-         due_from = least(s.due_from, moved.due), next_due = least(s.next_due, moved.due)
+         due_from = least(s.due_from, moved.due), next_due = least(s.next_due, moved.due),
+         passed_to = case when s.passed_to > moved.first then moved.first else s.passed_to end
     from (select w.queue, w.slot, min(w.position) filter (where w.state = 'ready') as first, min(w.due_at) as due
             from inbox.waiting w where w.position = any (positions) group by w.queue, w.slot) moved
    where s.queue = moved.queue and s.slot = moved.slot;

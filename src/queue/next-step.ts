@@ -1,0 +1,74 @@
+import type { TakePlan } from "./take-planner.ts";
+
+/** What a worker or a relay knows. Times are by `performance.now()`. */
+export interface TakeState {
+  /** What fits into the hand. `undefined`: there is no room. */
+  readonly plan: TakePlan | undefined;
+  /** Whether every line in hand has a lane or a call, although none is free. */
+  readonly hasNoneWaiting: boolean;
+  /** For how long a pause or a limit forbids any take, in milliseconds. */
+  readonly closedMs: number;
+  /** Whether it leases a slot of which rows are in hand. */
+  readonly hasOpenSlots: boolean;
+  /** Whether it leases a slot that only a take gives back. */
+  readonly hasFinishedSlots: boolean;
+  /** From when the queue may have work for it. `Infinity`: not before the next event. */
+  readonly workAt: number;
+  /** When the last take ended, and the last one that could top up its slots. */
+  readonly tookAt: number;
+  readonly toppedUpAt: number;
+  /** How much longer than a quick take the last top-ups have needed, in milliseconds. */
+  readonly topUpMs: number;
+  /** `full`: the last take got all that it asked for. `spare`: it got rows beyond the room. */
+  readonly lastTake: "short" | "full" | "spare";
+}
+
+/** Which slots a take searches: the free ones, then also its own, both in turns, or only its own. */
+export type SlotChoice = "free" | "free-first" | "in-turn" | "own";
+
+/** A take. With `maxMessages: 0`, it only gives slots back. */
+export interface Take {
+  readonly plan: TakePlan;
+  readonly slots: SlotChoice;
+}
+
+/** An event ends any sleep early. */
+export type NextStep = { readonly take: Take } | { readonly sleepUntil: number };
+
+/** While free slots fill the hand, leased ones get their turn this often. A take of only free slots costs less. */
+const topUpEveryMs = 500;
+const slowTopUpMs = 10;
+/** A finished slot usually goes back with the next take. Other replicas wait no longer than this for it. */
+const giveBackMs = 250;
+/** Without room, it still wakes up this often, to learn of a pause. */
+const recheckMs = 1_000;
+
+const sparePlan: TakePlan = { maxMessages: 2, maxOfSlot: 2, oldestFirst: false };
+const nothing: TakePlan = { maxMessages: 0, maxOfSlot: 0, oldestFirst: false };
+
+/**
+ * A top-up may have to read a key's backlog again, for example while an old transaction is open. It then rests, so that it uses only a
+ * part of the database's time.
+ */
+export const restsUntil = ({ toppedUpAt, topUpMs }: Pick<TakeState, "toppedUpAt" | "topUpMs">): number =>
+  topUpMs < slowTopUpMs ? -Infinity : toppedUpAt + Math.min(topUpEveryMs, 10 * topUpMs);
+
+/** Decides whether to take from the queue or to sleep. */
+export function nextStep(state: TakeState, now: number): NextStep {
+  const { plan, closedMs, hasOpenSlots, workAt, lastTake } = state;
+  if (now < workAt) return { sleepUntil: workAt };
+  if (closedMs > 0) return { sleepUntil: now + closedMs };
+  const topUpAt = hasOpenSlots ? state.toppedUpAt + topUpEveryMs : Infinity;
+  if (plan !== undefined) {
+    if (hasOpenSlots && lastTake !== "full" && now >= restsUntil(state))
+      return { take: { plan, slots: "free-first" } };
+    return { take: { plan, slots: now >= topUpAt ? "in-turn" : "free" } };
+  }
+  // The only lane may work through the backlog of one key, and lease its slot again and again. No other replica could help the other keys
+  // of that slot, so a few of them line up. Not twice in a row, because then the free slots would never get a turn.
+  const spareAt = state.hasNoneWaiting && lastTake !== "spare" ? topUpAt : Infinity;
+  if (now >= spareAt) return { take: { plan: sparePlan, slots: "own" } };
+  const giveBackAt = state.hasFinishedSlots ? state.tookAt + giveBackMs : Infinity;
+  if (now >= giveBackAt) return { take: { plan: nothing, slots: "free" } };
+  return { sleepUntil: Math.min(spareAt, giveBackAt, now + recheckMs) };
+}

@@ -1,0 +1,113 @@
+import { Wake } from "../util/wake.ts";
+import { nextStep, restsUntil, type Take, type TakeState } from "./next-step.ts";
+
+/** The part of the state that the loop keeps. */
+type Past = { -readonly [Name in "tookAt" | "toppedUpAt" | "topUpMs" | "lastTake"]: TakeState[Name] };
+
+/** The part of the state that a worker or a relay reports. */
+export type Room = Omit<TakeState, "workAt" | keyof Past>;
+
+/** What a take has found. `more`: there is more to look through. */
+export interface Found {
+  readonly count: number;
+  readonly more: boolean;
+}
+
+export interface TakeLoopParts {
+  /** Reads the pauses, before each decision that may lead to a take. Never rejects. */
+  readonly refresh: () => Promise<unknown>;
+  readonly room: () => Room;
+  /** Never rejects. */
+  readonly take: (take: Take) => Promise<Found>;
+  /** How long after a take to look again without any event, in milliseconds. */
+  readonly lookAgainMs: (emptyTakes: number) => number;
+}
+
+export const foundNothing: Found = { count: 0, more: false };
+
+/** Asks `nextStep` after every event, and does what it says. An event only changes the state, so it cannot be lost. */
+export class TakeLoop {
+  readonly #parts: TakeLoopParts;
+  readonly #changed = new Wake();
+  readonly #past: Past = { tookAt: -Infinity, toppedUpAt: -Infinity, topUpMs: 0, lastTake: "short" };
+  #quickestMs = Infinity;
+  #lastTopUpMs = 0;
+  #expectedAt = Infinity;
+  #emptyTakes = 0;
+  #isStopped = false;
+
+  constructor(parts: TakeLoopParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether it sleeps, and expects no work. */
+  get isIdle(): boolean {
+    return this.#changed.isWaiting && this.#expectedAt === Infinity;
+  }
+
+  /** The queue probably has work for this process. */
+  expect(): void {
+    this.#expectedAt = -Infinity;
+    this.#emptyTakes = 0;
+    this.poke();
+  }
+
+  /** The queue has due rows, but they may be in hand, here or elsewhere. So the takes slow down while they find nothing. */
+  hint(): void {
+    const backOffMs = Math.min(5 * (this.#emptyTakes - 1), 100);
+    this.#expectedAt = Math.min(this.#expectedAt, this.#past.tookAt + backOffMs);
+    this.poke();
+  }
+
+  /** The room may have changed. */
+  poke(): void {
+    this.#changed.wake();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.poke();
+  }
+
+  /** Resolves after `stop`. */
+  async run(): Promise<void> {
+    const { refresh, room, lookAgainMs } = this.#parts;
+    while (!this.#isStopped) {
+      const lookAt = this.#emptyTakes > 0 ? this.#past.tookAt + lookAgainMs(this.#emptyTakes) : Infinity;
+      const workAt = Math.min(this.#expectedAt, lookAt);
+      let now = performance.now();
+      if (now >= workAt) now = await refresh().then(() => performance.now());
+      if (this.#isStopped) return;
+      const step = nextStep({ ...room(), ...this.#past, workAt }, now);
+      if ("take" in step) await this.#take(step.take);
+      else
+        await this.#changed.wait(step.sleepUntil === Infinity ? undefined : Math.ceil(step.sleepUntil - now));
+    }
+  }
+
+  async #take(take: Take): Promise<void> {
+    const { plan, slots } = take;
+    const isWhole = slots !== "own" && plan.maxMessages > 0;
+    const skipsOwn = slots === "free" && this.#parts.room().hasOpenSlots;
+    const beganAt = performance.now();
+    // Before the take, because it may not see what an event announces meanwhile.
+    if (isWhole) this.#expectedAt = Infinity;
+    const { count, more } = await this.#parts.take(take);
+    const past = this.#past;
+    past.tookAt = performance.now();
+    const ms = past.tookAt - beganAt;
+    this.#quickestMs = Math.min(this.#quickestMs, ms);
+    if (slots !== "free") {
+      // Two in a row must be slow, and not because they were full.
+      past.topUpMs = count < plan.maxMessages ? Math.min(ms, this.#lastTopUpMs) - this.#quickestMs : 0;
+      this.#lastTopUpMs = ms;
+      past.toppedUpAt = past.tookAt;
+    }
+    if (slots === "own" && count > 0) past.lastTake = "spare";
+    if (!isWhole) return;
+    past.lastTake = count >= plan.maxMessages ? "full" : "short";
+    this.#emptyTakes++;
+    if (count > 0 || more) this.expect();
+    else if (skipsOwn) this.#expectedAt = Math.min(this.#expectedAt, restsUntil(past));
+  }
+}
