@@ -8,13 +8,13 @@ export interface TakeState {
   readonly hasNoneWaiting: boolean;
   /** For how long a pause or a limit forbids any take, in milliseconds. */
   readonly closedMs: number;
-  /** Whether it leases a slot of which rows are in hand. */
-  readonly hasOpenSlots: boolean;
+  /** Since when it has leased the oldest slot of which rows are in hand. `Infinity`: there is none. */
+  readonly openSince: number;
   /** Whether it leases a slot that only a take gives back. */
   readonly hasFinishedSlots: boolean;
   /** From when the queue may have work for it. `Infinity`: not before the next event. */
   readonly workAt: number;
-  /** When the last take ended, and the last one that could top up its slots. */
+  /** When the last take ended, and the last one that could top up its slots or came after a rest. */
   readonly tookAt: number;
   readonly toppedUpAt: number;
   /** How much longer than a quick take the last top-ups have needed, in milliseconds. */
@@ -35,8 +35,9 @@ export interface Take {
 /** An event ends any sleep early. */
 export type NextStep = { readonly take: Take } | { readonly sleepUntil: number };
 
-/** While free slots fill the hand, leased ones get their turn this often. A take of only free slots costs less. */
+/** While free slots fill the hand, or leases are short, leased slots get their turn this often. A take of only free slots costs less. */
 const topUpEveryMs = 500;
+const quickLeaseMs = 50;
 const slowTopUpMs = 10;
 /** A finished slot usually goes back with the next take. Other replicas wait no longer than this for it. */
 const giveBackMs = 250;
@@ -47,21 +48,24 @@ const sparePlan: TakePlan = { maxMessages: 2, maxOfSlot: 2, oldestFirst: false }
 const nothing: TakePlan = { maxMessages: 0, maxOfSlot: 0, oldestFirst: false };
 
 /**
- * A top-up may have to read a key's backlog again, for example while an old transaction is open. It then rests, so that it uses only a
- * part of the database's time.
+ * From when a take that follows a short one also tops up. Quick work ends its lease by itself, and a top-up would only delay that.
+ * A top-up may also have to read a key's backlog again, for example while an old transaction is open. It then rests, so that it uses
+ * only a part of the database's time.
  */
-export const restsUntil = ({ toppedUpAt, topUpMs }: Pick<TakeState, "toppedUpAt" | "topUpMs">): number =>
-  topUpMs < slowTopUpMs ? -Infinity : toppedUpAt + Math.min(topUpEveryMs, 10 * topUpMs);
+export function topUpsFrom(state: Pick<TakeState, "openSince" | "toppedUpAt" | "topUpMs">): number {
+  const { openSince, toppedUpAt, topUpMs } = state;
+  const restMs = topUpMs < slowTopUpMs ? 0 : Math.min(topUpEveryMs, 10 * topUpMs);
+  return Math.max(openSince + quickLeaseMs, toppedUpAt + restMs);
+}
 
 /** Decides whether to take from the queue or to sleep. */
 export function nextStep(state: TakeState, now: number): NextStep {
-  const { plan, closedMs, hasOpenSlots, workAt, lastTake } = state;
+  const { plan, closedMs, openSince, workAt, lastTake } = state;
   if (now < workAt) return { sleepUntil: workAt };
   if (closedMs > 0) return { sleepUntil: now + closedMs };
-  const topUpAt = hasOpenSlots ? state.toppedUpAt + topUpEveryMs : Infinity;
+  const topUpAt = openSince < Infinity ? state.toppedUpAt + topUpEveryMs : Infinity;
   if (plan !== undefined) {
-    if (hasOpenSlots && lastTake !== "full" && now >= restsUntil(state))
-      return { take: { plan, slots: "free-first" } };
+    if (lastTake !== "full" && now >= topUpsFrom(state)) return { take: { plan, slots: "free-first" } };
     return { take: { plan, slots: now >= topUpAt ? "in-turn" : "free" } };
   }
   // The only lane may work through the backlog of one key, and lease its slot again and again. No other replica could help the other keys

@@ -44,6 +44,7 @@ interface Line extends HeldLine {
 }
 
 interface Held extends Lease {
+  readonly since: number;
   readonly lines: Map<string, Line>;
   /** By position, until what became of the row is committed. */
   readonly rows: Map<string, Line>;
@@ -84,10 +85,11 @@ export class SlotLeases {
     return this.#held.size === 0;
   }
 
-  /** Whether rows of any slot are in hand. */
-  get hasOpen(): boolean {
-    for (const { open } of this.#held.values()) if (open > 0) return true;
-    return false;
+  /** Since when it has leased the oldest slot of which rows are in hand. `Infinity`: there is none. */
+  get openSince(): number {
+    // A map keeps the order in which the slots were leased.
+    for (const { open, since } of this.#held.values()) if (open > 0) return since;
+    return Infinity;
   }
 
   /** The names of all lines. */
@@ -155,7 +157,7 @@ export class SlotLeases {
   /** Slots of which every row is done can be given back at once. It stops renewing, unless another route still has rows in hand. */
   stop(): void {
     for (const endLate of this.#late) endLate();
-    if (this.hasOpen) return;
+    if (this.openSince < Infinity) return;
     clearInterval(this.#timer);
     this.#timer = undefined;
   }
@@ -226,10 +228,12 @@ export class SlotLeases {
   }
 
   #hold({ slot, token }: Lease, validUntil: number): Held {
-    this.#held.get(slot)?.lost.abort();
+    const before = this.#held.get(slot);
+    if (before !== undefined) this.#lose(before);
     const held = {
       slot,
       token,
+      since: performance.now(),
       lines: new Map(),
       rows: new Map(),
       lost: new LazyAbort(),

@@ -1,5 +1,5 @@
 import { Wake } from "../util/wake.ts";
-import { nextStep, restsUntil, type Take, type TakeState } from "./next-step.ts";
+import { nextStep, topUpsFrom, type Take, type TakeState } from "./next-step.ts";
 
 /** The part of the state that the loop keeps. */
 type Past = { -readonly [Name in "tookAt" | "toppedUpAt" | "topUpMs" | "lastTake"]: TakeState[Name] };
@@ -24,6 +24,9 @@ export interface TakeLoopParts {
 }
 
 export const foundNothing: Found = { count: 0, more: false };
+
+/** After so long with an empty hand, no key is owed a top-up. */
+const restMs = 500;
 
 /** Asks `nextStep` after every event, and does what it says. An event only changes the state, so it cannot be lost. */
 export class TakeLoop {
@@ -78,22 +81,23 @@ export class TakeLoop {
       let now = performance.now();
       if (now >= workAt) now = await refresh().then(() => performance.now());
       if (this.#isStopped) return;
-      const step = nextStep({ ...room(), ...this.#past, workAt }, now);
-      if ("take" in step) await this.#take(step.take);
+      const state = { ...room(), ...this.#past, workAt };
+      const step = nextStep(state, now);
+      if ("take" in step) await this.#take(step.take, state);
       else
         await this.#changed.wait(step.sleepUntil === Infinity ? undefined : Math.ceil(step.sleepUntil - now));
     }
   }
 
-  async #take(take: Take): Promise<void> {
+  async #take(take: Take, { openSince }: Room): Promise<void> {
     const { plan, slots } = take;
     const isWhole = slots !== "own" && plan.maxMessages > 0;
-    const skipsOwn = slots === "free" && this.#parts.room().hasOpenSlots;
+    const past = this.#past;
     const beganAt = performance.now();
+    if (beganAt - past.tookAt > restMs && openSince === Infinity) past.toppedUpAt = beganAt;
     // Before the take, because it may not see what an event announces meanwhile.
     if (isWhole) this.#expectedAt = Infinity;
     const { count, more } = await this.#parts.take(take);
-    const past = this.#past;
     past.tookAt = performance.now();
     const ms = past.tookAt - beganAt;
     this.#quickestMs = Math.min(this.#quickestMs, ms);
@@ -108,6 +112,7 @@ export class TakeLoop {
     past.lastTake = count >= plan.maxMessages ? "full" : "short";
     this.#emptyTakes++;
     if (count > 0 || more) this.expect();
-    else if (skipsOwn) this.#expectedAt = Math.min(this.#expectedAt, restsUntil(past));
+    else if (slots === "free")
+      this.#expectedAt = Math.min(this.#expectedAt, topUpsFrom({ ...past, openSince }));
   }
 }

@@ -267,7 +267,7 @@ export class DestinationWorker {
       closedMs: isReading
         ? firstPauseMs
         : Math.min(pausedMs, this.#pause.isOn ? recoveryLookMs : pausedLookMs),
-      hasOpenSlots: this.#slots.hasOpen,
+      openSince: this.#slots.openSince,
       // The settler gives them back, together with the verdicts.
       hasFinishedSlots: false,
     };

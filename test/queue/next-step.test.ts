@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { nextStep, type NextStep, type TakeState } from "../../src/queue/next-step.ts";
 
 const now = 10_000;
+const longAgo = now - 5_000;
 const plan = { maxMessages: 32, maxOfSlot: 4, oldestFirst: false };
 
 /** It has room and an empty hand, and expects work. */
@@ -10,7 +11,7 @@ const ready: TakeState = {
   plan,
   hasNoneWaiting: false,
   closedMs: 0,
-  hasOpenSlots: false,
+  openSince: Infinity,
   hasFinishedSlots: false,
   workAt: -Infinity,
   tookAt: now - 100,
@@ -18,8 +19,7 @@ const ready: TakeState = {
   topUpMs: 0,
   lastTake: "short",
 };
-const full = { plan: undefined, hasOpenSlots: true };
-const longAgo = now - 5_000;
+const full = { plan: undefined, openSince: longAgo };
 
 const textOf = (step: NextStep): string =>
   "take" in step ? `take ${step.take.plan.maxMessages} ${step.take.slots}` : `sleep ${step.sleepUntil - now}`;
@@ -30,19 +30,21 @@ const table: readonly (readonly [string, Partial<TakeState>, string])[] = [
   ["it sleeps until work is expected", { workAt: now + 40 }, "sleep 40"],
   ["a pause forbids a take", { closedMs: 700 }, "sleep 700"],
   ["a pause without work costs no wake-up", { closedMs: 700, workAt: Infinity }, "sleep Infinity"],
-  ["after a short take, it also searches its own slots", { hasOpenSlots: true }, "take 32 free-first"],
+  ["after a short take, it also searches its own slots", { openSince: longAgo }, "take 32 free-first"],
   [
     "while free slots fill the hand, it leaves its own alone",
-    { hasOpenSlots: true, lastTake: "full" },
+    { openSince: longAgo, lastTake: "full" },
     "take 32 free",
   ],
   [
     "but they get their turn",
-    { hasOpenSlots: true, lastTake: "full", toppedUpAt: longAgo },
+    { openSince: longAgo, lastTake: "full", toppedUpAt: longAgo },
     "take 32 in-turn",
   ],
-  ["slow top-ups rest", { hasOpenSlots: true, topUpMs: 20 }, "take 32 free"],
-  ["for ten times as long as they take", { hasOpenSlots: true, topUpMs: 10 }, "take 32 free-first"],
+  ["a new lease gets no top-up", { openSince: now - 10 }, "take 32 free"],
+  ["but one short lease after another does", { openSince: now - 10, toppedUpAt: longAgo }, "take 32 in-turn"],
+  ["slow top-ups rest", { openSince: longAgo, topUpMs: 20 }, "take 32 free"],
+  ["for ten times as long as they take", { openSince: longAgo, topUpMs: 10 }, "take 32 free-first"],
   ["without room, it only looks for a pause", { ...full, toppedUpAt: longAgo }, "sleep 1000"],
   [
     "if nothing waits for a lane, it soon lets other keys line up",
@@ -71,7 +73,7 @@ test("in no state does it sleep although it has room, work and no pause, or ask 
     plan: [plan, undefined],
     hasNoneWaiting: [false, true],
     closedMs: [-Infinity, 0, 5],
-    hasOpenSlots: [false, true],
+    openSince: [longAgo, now, Infinity],
     hasFinishedSlots: [false, true],
     workAt: [-Infinity, now, now + 1, Infinity],
     tookAt: [-Infinity, now],

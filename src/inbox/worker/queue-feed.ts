@@ -247,7 +247,7 @@ export class QueueFeed {
       plan: fits ? this.#planner.plan(hand) : undefined,
       hasNoneWaiting: fits && idle === 0,
       closedMs: 0,
-      hasOpenSlots: this.#slots.hasOpen,
+      openSince: this.#slots.openSince,
       hasFinishedSlots: this.#slots.finished().length > 0,
     };
   }
