@@ -12,3 +12,11 @@ export function createShare(): Share {
     return parts.get(name) as Part;
   };
 }
+
+/** Returns the parts that the routes have together only during one call, or `share` itself without a call. */
+export function shareWithin(share: Share, call: object | undefined): Share {
+  if (call === undefined) return share;
+  const ofCalls = share("calls", () => new WeakMap<object, Share>());
+  if (!ofCalls.has(call)) ofCalls.set(call, createShare());
+  return ofCalls.get(call)!;
+}

@@ -36,7 +36,7 @@ import { isOfSource, isPaused, waitOutPause, type PauseParts } from "./wait-out-
 import type { Wakers } from "./wakers.ts";
 import { workLane } from "../attempt/work-lane.ts";
 import { atGates, runsInGroup, workGuarded } from "../crash/work-guarded.ts";
-import { unshared, type Share } from "../share.ts";
+import { shareWithin, unshared, type Share } from "../share.ts";
 import type { Router } from "../routing/router.ts";
 import type { RunMode } from "../routing/routing.ts";
 
@@ -227,7 +227,7 @@ export function createWorker({
     workerId: guard.workerId,
     leaseMs,
     // A schema's store ends with its worker, so it cannot renew the leases of other routes.
-    share: isShared && host === undefined ? share : unshared,
+    share: host === undefined ? shareWithin(share, call) : unshared,
     format: options.format,
     onSettled: told.onPendingSettled,
     isPolled: host !== undefined || watch.polls,
