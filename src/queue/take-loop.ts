@@ -19,8 +19,8 @@ export interface TakeLoopParts {
   readonly room: () => Room;
   /** Never rejects. */
   readonly take: (take: Take) => Promise<Found>;
-  /** How long after a take to look again without any event, in milliseconds. */
-  readonly lookAgainMs: (emptyTakes: number) => number;
+  /** When to look again without any event, after so many takes in a row have found nothing. */
+  readonly lookAgainAt: (tookAt: number, emptyTakes: number) => number;
 }
 
 export const foundNothing: Found = { count: 0, more: false };
@@ -55,10 +55,9 @@ export class TakeLoop {
     this.poke();
   }
 
-  /** The queue has due rows, but they may be in hand, here or elsewhere. So the takes slow down while they find nothing. */
+  /** The queue has due rows, but they may be in hand, here or elsewhere. */
   hint(): void {
-    const backOffMs = Math.min(5 * (this.#emptyTakes - 1), 100);
-    this.#expectedAt = Math.min(this.#expectedAt, this.#past.tookAt + backOffMs);
+    this.#expectedAt = Math.min(this.#expectedAt, this.#backOffUntil);
     this.poke();
   }
 
@@ -74,10 +73,10 @@ export class TakeLoop {
 
   /** Resolves after `stop`. */
   async run(): Promise<void> {
-    const { refresh, room, lookAgainMs } = this.#parts;
+    const { refresh, room, lookAgainAt } = this.#parts;
     while (!this.#isStopped) {
-      const lookAt = this.#emptyTakes > 0 ? this.#past.tookAt + lookAgainMs(this.#emptyTakes) : Infinity;
-      const workAt = Math.min(this.#expectedAt, lookAt);
+      const lookAt = this.#emptyTakes > 0 ? lookAgainAt(this.#past.tookAt, this.#emptyTakes) : Infinity;
+      const workAt = Math.min(this.#expectedAt, Math.max(lookAt, this.#backOffUntil));
       let now = performance.now();
       if (now >= workAt) now = await refresh().then(() => performance.now());
       if (this.#isStopped) return;
@@ -87,6 +86,11 @@ export class TakeLoop {
       else
         await this.#changed.wait(step.sleepUntil === Infinity ? undefined : Math.ceil(step.sleepUntil - now));
     }
+  }
+
+  /** Takes slow down while they find nothing. */
+  get #backOffUntil(): number {
+    return this.#past.tookAt + Math.min(5 * (this.#emptyTakes - 1), 100);
   }
 
   async #take(take: Take, { openSince }: Room): Promise<void> {

@@ -53,7 +53,7 @@ export class DestinationWorker {
     refresh: () => this.#recall(),
     room: () => this.#room(),
     take: (take) => this.#take(take),
-    lookAgainMs: () => this.#lookAgainMs(),
+    lookAgainAt: (tookAt) => this.#lookAgainAt(tookAt),
   });
   /** Ends the wait before the next try to open the destination. */
   readonly #reopen = new Wake();
@@ -273,14 +273,14 @@ export class DestinationWorker {
     };
   }
 
-  #lookAgainMs(): number {
-    if (this.#memory.isPausedByOperator) return pausedLookMs;
-    return Math.min(this.limiter?.tendInMs ?? Infinity, this.#retries.againInMs ?? Infinity);
+  #lookAgainAt(tookAt: number): number {
+    if (this.#memory.isPausedByOperator) return tookAt + pausedLookMs;
+    return Math.min(this.limiter?.tendAt ?? Infinity, tookAt + (this.#retries.againInMs ?? Infinity));
   }
 
   /** A line has ended, or a slot was given back. Otherwise the next poll finds what waits behind it. */
   #onFree(): void {
-    const hasLines = (this.limiter?.tendInMs ?? Infinity) < Infinity;
+    const hasLines = (this.limiter?.tendAt ?? Infinity) < Infinity;
     if (this.#taker.hasBacklog || hasLines || this.#recipients.wantMore) this.#loop.expect();
   }
 

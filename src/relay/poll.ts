@@ -22,7 +22,6 @@ export function pollForWork(
   const quiet = { slowMs: slowShare * limits.quietPollMs, slowUntil: 0 };
 
   async function look(startedAt: number): Promise<void> {
-    if (workers.some((worker) => worker.hasTurnSoon)) pace.stir();
     const idle = workers.filter((worker) => worker.idle);
     if (idle.length === 0 && !pace.hasRiders) return;
     const queues = idle.map(({ name }) => destinationQueue(name));

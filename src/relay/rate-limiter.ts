@@ -38,6 +38,8 @@ const longestInHandMs = 1_100;
 /** Longer than the time between two reports. */
 const shownForMs = 2_500;
 const awayMs = 200;
+/** Other relays change the lines too. */
+const tendEveryMs = 1_000;
 /** A call may wait this long for its tenant's limit, twice. Going through the line for each tenth of a limit would slow the tenant down. */
 const briefMs = 60;
 const mostAsks = 3;
@@ -65,7 +67,8 @@ export class RateLimiter {
   #isLifted = false;
   /** When the next tenant in line has its turn. `undefined`: none waits. */
   #turnAt: number | undefined;
-  #wasSending = false;
+  /** When the lines were last tended, and how many were in hand. After a call, that no longer counts. */
+  #tended = { at: -Infinity, lines: 0, isCurrent: false };
   /** Before this time, the destination's limit allows nothing. */
   #fullUntil = -Infinity;
   /** The end of a brief wait for a tenant's limit. */
@@ -77,10 +80,15 @@ export class RateLimiter {
     this.#calls = parts.sharedCalls ?? new Permits(Infinity);
   }
 
-  /** When to call `tendLines` again at the latest, in milliseconds. `Infinity`: no tenant waits in line. Call it also when a line in hand ends. */
-  get tendInMs(): number {
-    if (this.#over.size > 0) return 0;
-    return this.#turnAt === undefined ? Infinity : 1_000;
+  /** When to call `tendLines` again at the latest. `Infinity`: no tenant waits in line. Call it also when a line in hand ends. */
+  get tendAt(): number {
+    if (this.#over.size > 0) return -Infinity;
+    if (this.#turnAt === undefined) return Infinity;
+    // Effects whose turn had already come need no more tending, even if they cannot be taken.
+    return Math.min(
+      this.#turnAt >= this.#tended.at + 1 ? this.#turnAt : Infinity,
+      this.#tended.at + tendEveryMs,
+    );
   }
 
   /** Which limit effects wait for. */
@@ -99,7 +107,8 @@ export class RateLimiter {
   get hasTurnSoon(): boolean {
     if (this.#over.size > 0) return true;
     return (
-      this.#turnAt !== undefined && (this.#wasSending || this.#turnAt < performance.now() + longestInHandMs)
+      this.#turnAt !== undefined &&
+      (this.#tended.lines > 0 || this.#turnAt < performance.now() + longestInHandMs)
     );
   }
 
@@ -139,7 +148,9 @@ export class RateLimiter {
   async tendLines(lines: readonly string[]): Promise<readonly string[]> {
     const { context, destination, rate } = this.#parts;
     if (rate.maxPerTenant === undefined) return [];
-    this.#wasSending = lines.length > 0;
+    const isSame = this.#tended.isCurrent && this.#tended.lines === lines.length;
+    if (isSame && performance.now() < Math.min(this.tendAt, this.#tended.at + tendEveryMs)) return [];
+    this.#tended = { at: -Infinity, lines: lines.length, isCurrent: true };
     const over = [...this.#over];
     let inTheWay: readonly string[] = [];
     if (over.length > 0) {
@@ -154,7 +165,8 @@ export class RateLimiter {
     const count = Math.min(mostAsks * burstOf(rate.maxPerTenant), 1_000);
     const hand = { workerId: context.guard.workerId, lines };
     const turnInMs = await advanceLines(context.store, destination, { count, hand });
-    this.#turnAt = turnInMs === undefined ? undefined : performance.now() + turnInMs;
+    this.#tended.at = performance.now();
+    this.#turnAt = turnInMs === undefined ? undefined : this.#tended.at + turnInMs;
     if (turnInMs !== undefined) await unpackBehindLines(context.store, destination);
     const tenants = [...this.#retrying];
     this.#retrying.clear();
@@ -211,6 +223,7 @@ export class RateLimiter {
       return [];
     }
     const now = performance.now();
+    this.#tended.isCurrent = false;
     const allowed = new Set<TakenMessage>();
     const held = new Set<TakenMessage>();
     const impatient = new Set(

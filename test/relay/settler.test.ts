@@ -40,7 +40,12 @@ test("a slot that ends without a verdict is given back, however close to the end
 
   for (let microtasks = 0; microtasks < 10; microtasks++) {
     await commit((client) => outbox.send(client, effect(`sent ${microtasks}`, { key: "b" })));
-    const { messages } = await slots.take({ maxMessages: 10, maxBytes: 1e9, done: [], onFree: () => settler.write() });
+    const { messages } = await slots.take({
+      maxMessages: 10,
+      maxBytes: 1e9,
+      done: [],
+      onFree: () => settler.write(),
+    });
     const [left, sent] = ["a", "b"].map((key) => messages.find((one) => one.key === key)!);
     assert.notEqual(left!.lease.slot, sent!.lease.slot);
     // As when a rate limit leaves an effect in its queue.

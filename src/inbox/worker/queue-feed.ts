@@ -90,7 +90,7 @@ export class QueueFeed {
     refresh: async () => this.#parts.context.pause.refresh(),
     room: () => this.#room(),
     take: (take) => this.#take(take),
-    lookAgainMs: (emptyTakes) => this.#lookAgainMs(emptyTakes),
+    lookAgainAt: (tookAt, emptyTakes) => tookAt + this.#lookAgainMs(emptyTakes),
   });
   readonly #timers = new Set<NodeJS.Timeout>();
   readonly #longestIdleMs: number;
