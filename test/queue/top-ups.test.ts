@@ -241,7 +241,7 @@ test("a slot that never empties goes to the process of another route", async (t)
   const inbox = createInbox({ store, consumer: "accounting" });
   const accept = (id: string, source: string) =>
     inbox.accept({ producer: "shop", id, tenant: id[0]!, key: "shared", payload: "{}" }, { source });
-  for (const id of ["a1", "b1", "c1"]) await accept(id, "orders");
+  for (const id of ["a1", "b1", "c1", "d1"]) await accept(id, "orders");
   await accept("r1", "refunds");
   const orders = { sources: ["orders"], served: ["orders"], maxMessages: 1 };
   const other = process();
@@ -250,8 +250,11 @@ test("a slot that never empties goes to the process of another route", async (t)
   await pool.query("update waiting set stored_at = now() - interval '3 seconds'");
   assert.deepEqual(await other.take({ sources: ["refunds"] }), []);
 
-  assert.deepEqual(await take(orders), []);
+  const [last] = await take(orders);
+  assert.equal(last?.id, "c1");
   for (const one of inHand) slots.done(one);
+  assert.deepEqual(await take(orders), []);
+  slots.done(last);
   assert.deepEqual(await take({ ...orders, done: slots.finished() }), []);
   assert.deepEqual(idsOf(await other.take({ sources: ["refunds"] })), ["r1"]);
 });

@@ -655,8 +655,9 @@ create table inbox.slot (
   -- passed_to may move up to this position once every transaction below next_passed_xmax has ended.
   next_passed bigint,
   next_passed_xmax xid8,
-  -- Sources whose messages have waited for this lease. If the worker does not take them all, it gets no top-up. After the lease, the slot is theirs until wanted_until.
+  -- Sources whose messages have waited for this lease. If the worker does not take them all, its top-ups end with the rows wanted_after. After the lease, the slot is theirs until wanted_until.
   wanted_for text[],
+  wanted_after bigint[],
   wanted_until timestamp with time zone,
   constraint slot_pkey PRIMARY KEY (queue, slot)
 ) with (fillfactor=50);

@@ -570,7 +570,10 @@ begin
   loop
     perform from inbox.slot s where s.queue = queue_name and s.slot = one.slot and s.leased_until is not null for no key update skip locked;
     continue when not found;
-    update inbox.slot s set wanted_for = s.wanted_for || one.name where s.queue = queue_name and s.slot = one.slot;
+    -- The rows in hand keep the lease anyway, so top-ups go on beside them.
+    update inbox.slot s
+       set wanted_for = s.wanted_for || one.name, wanted_after = case when s.wanted_for is null then s.in_hand else s.wanted_after end
+     where s.queue = queue_name and s.slot = one.slot;
   end loop;
 end
 $$;
@@ -653,7 +656,7 @@ begin
                where s.queue = queue_name
                  and case when s.leased_until >= started
                           then pass = 1 and s.lease_token = own_tokens[array_position(own_slots, s.slot)]
-                               and coalesce(s.wanted_for <@ served, true)
+                               and (coalesce(s.wanted_for <@ served, true) or s.wanted_after && hand)
                           else most_slots > 0 and (s.wanted_until > started and not s.wanted_for && served) is not true end
                order by case when oldest_first then
                           (select w.position from inbox.waiting w

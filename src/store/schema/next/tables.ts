@@ -24,7 +24,7 @@ alter table inbox.decision add constraint decision_kind
   add column last_top_up bigint[], add column first_taken_at timestamptz,
   add column passed_to bigint, add column passed_lines bigint[], add column passed_at bigint[],
   add column next_passed bigint, add column next_passed_xmax xid8,
-  add column wanted_for text[], add column wanted_until timestamptz;
+  add column wanted_for text[], add column wanted_after bigint[], add column wanted_until timestamptz;
 comment on column inbox.slot.in_hand is
   'The rows that were handed out with the last lease, less those that were done at its last top-up. Null: there was no lease since this column exists, or for messages since 0.12.0.';
 comment on column inbox.slot.lost is
@@ -38,6 +38,6 @@ comment on column inbox.slot.passed_to is
 comment on column inbox.slot.next_passed is
   'passed_to may move up to this position once every transaction below next_passed_xmax has ended.';
 comment on column inbox.slot.wanted_for is
-  'Sources whose messages have waited for this lease. If the worker does not take them all, it gets no top-up. After the lease, the slot is theirs until wanted_until.';`,
+  'Sources whose messages have waited for this lease. If the worker does not take them all, its top-ups end with the rows wanted_after. After the lease, the slot is theirs until wanted_until.';`,
   ),
 ];

@@ -32,7 +32,10 @@ begin
   loop
     perform from inbox.slot s where s.queue = queue_name and s.slot = one.slot and s.leased_until is not null for no key update skip locked;
     continue when not found;
-    update inbox.slot s set wanted_for = s.wanted_for || one.name where s.queue = queue_name and s.slot = one.slot;
+    -- The rows in hand keep the lease anyway, so top-ups go on beside them.
+    update inbox.slot s
+       set wanted_for = s.wanted_for || one.name, wanted_after = case when s.wanted_for is null then s.in_hand else s.wanted_after end
+     where s.queue = queue_name and s.slot = one.slot;
   end loop;
 end
 $$;

@@ -81,7 +81,7 @@ begin
                where s.queue = queue_name
                  and case when s.leased_until >= started
                           then pass = 1 and s.lease_token = own_tokens[array_position(own_slots, s.slot)]
-                               and coalesce(s.wanted_for <@ served, true)
+                               and (coalesce(s.wanted_for <@ served, true) or s.wanted_after && hand)
                           else most_slots > 0 and (s.wanted_until > started and not s.wanted_for && served) is not true end
                order by case when oldest_first then
                           (select w.position from inbox.waiting w
