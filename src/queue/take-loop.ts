@@ -36,6 +36,8 @@ export class TakeLoop {
   #quickestMs = Infinity;
   #lastTopUpMs = 0;
   #expectedAt = Infinity;
+  /** When to make up for a top-up that a take has left out. The loop is idle until then, so that polls find work in free slots. */
+  #topUpAt = Infinity;
   #emptyTakes = 0;
   #isStopped = false;
 
@@ -76,7 +78,7 @@ export class TakeLoop {
     const { refresh, room, lookAgainAt } = this.#parts;
     while (!this.#isStopped) {
       const lookAt = this.#emptyTakes > 0 ? lookAgainAt(this.#past.tookAt, this.#emptyTakes) : Infinity;
-      const workAt = Math.min(this.#expectedAt, Math.max(lookAt, this.#backOffUntil));
+      const workAt = Math.min(this.#expectedAt, this.#topUpAt, Math.max(lookAt, this.#backOffUntil));
       let now = performance.now();
       if (now >= workAt) now = await refresh().then(() => performance.now());
       if (this.#isStopped) return;
@@ -100,11 +102,11 @@ export class TakeLoop {
     const beganAt = performance.now();
     if (beganAt - past.tookAt > restMs && openSince === Infinity) past.toppedUpAt = beganAt;
     // Before the take, because it may not see what an event announces meanwhile.
-    if (isWhole) this.#expectedAt = Infinity;
+    if (isWhole) this.#expectedAt = this.#topUpAt = Infinity;
     const { count, more } = await this.#parts.take(take);
     past.tookAt = performance.now();
     const ms = past.tookAt - beganAt;
-    this.#quickestMs = Math.min(this.#quickestMs, ms);
+    if (count > 0) this.#quickestMs = Math.min(this.#quickestMs, ms);
     if (slots !== "free") {
       // Two in a row must be slow, and not because they were full.
       past.topUpMs = count < plan.maxMessages ? Math.min(ms, this.#lastTopUpMs) - this.#quickestMs : 0;
@@ -116,7 +118,6 @@ export class TakeLoop {
     past.lastTake = count >= plan.maxMessages ? "full" : "short";
     this.#emptyTakes++;
     if (count > 0 || more) this.expect();
-    else if (slots === "free")
-      this.#expectedAt = Math.min(this.#expectedAt, topUpsFrom({ ...past, openSince }));
+    else if (slots === "free") this.#topUpAt = topUpsFrom({ ...past, openSince });
   }
 }
