@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import pg from "pg";
 import { defineConsumer } from "../../src/index.ts";
+import { message, shop } from "../consumer/support.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { keepLog } from "../support/log.ts";
+import { until } from "../support/wait.ts";
 
 test("a scheduled call applies all old messages of a key that two routes share", async (t) => {
   const { pool, schema, commit } = await testOutbox(t);
@@ -27,4 +30,28 @@ test("a scheduled call applies all old messages of a key that two routes share",
     await consumer.runDue({ timeLimitMs: 120_000 });
     assert.equal(applied, 60 * round);
   }
+});
+
+test("in a scheduled call, a route that is done does not take each time that another route ends a message", async (t) => {
+  const { url, options, closing } = await shop(t);
+  let [orders, idleTakes] = [0, 0];
+  class Client extends pg.Client {
+    override query(...given: unknown[]): never {
+      const sent =
+        JSON.stringify(given[0], (_, value: unknown) => (value === this ? undefined : value)) ?? "";
+      if (orders > 30 && orders < 90 && /take_spread.*"\{\\"refunds\\"\}"/.test(sent)) idleTakes++;
+      return (super.query as (...all: unknown[]) => never)(...given);
+    }
+  }
+  const routes = {
+    orders: { handler: () => sleep(20).then(() => void orders++), lanes: 1 },
+    refunds: { handler: async () => void (await until(() => orders > 0)) },
+  };
+  const pool = () => new pg.Pool({ connectionString: url, Client });
+  const consumer = closing(defineConsumer({ ...options, pool, routes }));
+  for (let n = 0; n < 100; n++) await consumer.route("orders").accept(message(`order-${n}`, `k${n}`));
+  await consumer.route("refunds").accept(message("refund"));
+  await consumer.runDue({ timeLimitMs: 120_000 });
+  assert.equal(orders, 100);
+  assert.equal(idleTakes, 0);
 });

@@ -298,9 +298,11 @@ export class QueueFeed {
         const warning = router.standsInFor?.(source);
         if (warning !== undefined) context.settings.log.warnOnce(warning);
       }
+      // Other routes may still lease slots. Their takes would wait behind the empty ones of this route.
+      const isEmpty = this.#slots.isEmpty || (slots !== "free" && messages.length + this.#inHand.size === 0);
       due?.took(
         messages.map(({ position }) => position),
-        isPaused || (this.#slots.isEmpty && !more && plan.maxMessages > 0 && slots !== "own"),
+        isPaused || (isEmpty && !more && plan.maxMessages > 0 && slots !== "own"),
       );
       for (const message of messages) this.#inHand.add(message);
       const admitted = isEnding() || this.#parts.isScheduled ? messages : await this.#withinLimit(messages);
