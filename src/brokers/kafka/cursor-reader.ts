@@ -116,8 +116,9 @@ export function createCursorReader(protect: OffsetsProtection, settings: KafkaSe
       // Offsets are committed for monitoring only. Reading continues from the cursor.
       if (applied === undefined)
         return createOwnedPartition(assignment, { cursor, history, committed: undefined });
-      const rest = { cursor, history, committed: undefined, previous: applied, suspects: facts.maxInHand };
       const next = applied + 1n;
+      const suspects = Math.min(facts.maxInHand, Number(high - next));
+      const rest = { cursor, history, committed: undefined, previous: applied, suspects };
       if (next < low) {
         warn(
           `${nameOf(assignment)} starts at offset ${low}, and is applied up to ${applied}: the records between were deleted before they were handled.`,

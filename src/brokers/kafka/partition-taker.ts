@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { InboxError } from "../../errors.ts";
+import { ignore, InboxError } from "../../errors.ts";
 import type { SettledNote } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { showList } from "../../message/show-value.ts";
@@ -114,6 +114,7 @@ export class PartitionTaker {
         return createOwnedPartition(assignment, { ...facts, log });
       }),
     );
+    for (const one of taken) if (one.suspects > 0) this.#limitSuspects(one).catch(ignore);
     const behind = taken.filter(
       ({ committed, log }, i) =>
         committed === undefined && (as === "read" || log.next() !== assignments[i]!.start),
@@ -126,6 +127,15 @@ export class PartitionTaker {
       );
     }
     return taken;
+  }
+
+  /**
+   * No earlier owner has had the records that are written from now on. Each suspect costs a write, and a slow partition would otherwise
+   * need days to get past them.
+   */
+  async #limitSuspects(partition: OwnedPartition): Promise<void> {
+    const { low, high } = await this.#watermarks(partition);
+    partition.suspects = Math.min(partition.suspects, Number(high - (partition.log.next() ?? low)));
   }
 
   /** If a partition has no record yet, any client begins with its first one. */
