@@ -1,7 +1,7 @@
-import { tenantKeyOf, type TakenMessage } from "../../store/queue/take.ts";
+import { lineOf, type TakenMessage } from "../../store/queue/take.ts";
 
 interface Entry {
-  readonly key: string | undefined;
+  readonly key: string;
   readonly bytes: number;
 }
 
@@ -14,7 +14,6 @@ const nameOf = ({ position, lease }: Taking): string => `${position} ${lease.tok
 export class StoredInHand {
   readonly #entries = new Map<string, Entry>();
   readonly #ofKey = new Map<string, number>();
-  #withoutKey = 0;
   #bytes = 0;
 
   get size(): number {
@@ -28,11 +27,11 @@ export class StoredInHand {
 
   /** How many lanes they can keep busy: one for each key, and one for each message without a key. */
   get lanes(): number {
-    return this.#ofKey.size + this.#withoutKey;
+    return this.#ofKey.size;
   }
 
   add(taken: TakenMessage): void {
-    const entry = { key: tenantKeyOf(taken), bytes: taken.payload?.byteLength ?? 0 };
+    const entry = { key: lineOf(taken), bytes: taken.payload?.byteLength ?? 0 };
     this.#entries.set(nameOf(taken), entry);
     this.#count(entry, 1);
   }
@@ -46,7 +45,6 @@ export class StoredInHand {
 
   #count({ key, bytes }: Entry, change: 1 | -1): void {
     this.#bytes += change * bytes;
-    if (key === undefined) return void (this.#withoutKey += change);
     const count = (this.#ofKey.get(key) ?? 0) + change;
     if (count === 0) this.#ofKey.delete(key);
     else this.#ofKey.set(key, count);
