@@ -5,7 +5,7 @@ import { likelyRenames } from "../store/doctor/likely-renames.ts";
 import { checkDefinitions } from "../store/doctor/lost-definitions.ts";
 import { missingKeys } from "../store/doctor/missing-keys.ts";
 import { missingTypes } from "../store/doctor/missing-types.ts";
-import { oldTransaction } from "../store/doctor/old-transaction.ts";
+import { oldTransaction, oldTransactionId } from "../store/doctor/old-transaction.ts";
 import {
   allowsTransactions,
   withoutBegin,
@@ -49,6 +49,8 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
   // Without all rights or transactions, reading the tables could fail. This is a finding itself.
   const rowsOf = async <Row>(list: (store: Store) => Promise<readonly Row[]>): Promise<readonly Row[]> =>
     tables.forbidden.length > 0 || !canBegin ? [] : list(store);
+  // On Citus, our rows may carry the transaction ids of another server.
+  const [old] = server.citus ? [] : await rowsOf((from) => oldTransactionId(from, oldMs));
   return {
     server,
     /** How far this machine's clock is ahead. The server looked at its own between the two times. */
@@ -57,7 +59,7 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     collationChanged: await collationChanged(store, server),
     tables,
     tablesApart: server.citus ? await tablesApart(store) : [],
-    oldTransaction: await oldTransaction(store, oldMs),
+    oldTransaction: await oldTransaction(store, oldMs, old?.id),
     queues: await rowsOf((from) => queueStatus(from, mostCounted + 1)),
     stuck: await rowsOf((from) => findStuck(from, stuckAfterMs)),
     missingKeys: await rowsOf(missingKeys),

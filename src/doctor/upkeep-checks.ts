@@ -20,15 +20,41 @@ export const upkeepChecks = {
     }));
   },
 
-  "old-transaction": ({ oldTransaction: old }) =>
-    old && {
-      problem:
-        `A transaction is open ${old.openMs ? `for ${showDuration(old.openMs)}` : `while ${old.since} others began`}: ` +
-        `process ${old.pid} of the role ${showValue(old.role)}, ${old.state ?? "state unknown"}.`,
-      why: `PostgreSQL cannot clean up while it is open. ${tablesGrow}`,
-      fix: "If no one needs it, end it:",
-      commands: [`select pg_terminate_backend(${old.pid});`],
-    },
+  "old-transaction": ({ oldTransaction: old }) => {
+    if (old === undefined) return undefined;
+    const age = old.openMs
+      ? `for ${showDuration(old.openMs)}`
+      : `while ${old.since} ${old.kind === "session" ? "others" : "transactions"} began`;
+    const name = showValue(old.name);
+    const why = `PostgreSQL cannot clean up while it is open. ${tablesGrow}`;
+    if (old.kind === "session")
+      return {
+        problem: `A transaction is open ${age}: process ${old.pid} of the role ${name}, ${old.state ?? "state unknown"}.`,
+        why,
+        fix: "If no one needs it, end it, as that role or as an administrator:",
+        commands: [`select pg_terminate_backend(${old.pid});`],
+      };
+    if (old.kind === "prepared")
+      return {
+        problem: `The prepared transaction ${name} is open ${age}.`,
+        why,
+        fix: "Let its transaction manager finish it. If no one needs its changes, undo them, as its owner and in its database:",
+        commands: [`rollback prepared ${old.literal};`],
+      };
+    if (old.pid === undefined)
+      return {
+        problem: `The unused replication slot ${name} has held back vacuum ${age}.`,
+        why: tablesGrow,
+        fix: "Start its standby, and let it catch up. If that standby is gone for good, drop the slot as an administrator:",
+        commands: [`select pg_drop_replication_slot(${old.literal});`],
+      };
+    return {
+      problem: `The standby ${old.kind === "slot" ? "of the replication slot " : ""}${name} (process ${old.pid}) has held back vacuum ${age}.`,
+      why: tablesGrow,
+      fix: "End the oldest transaction on that standby, or let the standby catch up. If PostgreSQL may cancel long queries there, run this on the standby instead:",
+      commands: ["alter system set hot_standby_feedback = off;", "select pg_reload_conf();"],
+    };
+  },
 
   "autovacuum-off": ({ server, tables: { withoutAutovacuum: tables } }) =>
     ifAny(server.autovacuum ? tables : ["the whole server"], (list) => ({
