@@ -6,7 +6,7 @@ import { lookAt, readInstalled, refuseTooOld, useAdvice, type Place } from "./ch
 import { keepPlacement, stepStatements } from "./citus.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
 import { lossAmong, tablesAt } from "./lost-tables.ts";
-import { migrationTable, noteStep, timeoutsOff } from "./migration-table.ts";
+import { limitLockWaits, migrationTable, noteStep, timeoutsOff } from "./migration-table.ts";
 import { thisRelease, type Release } from "./release.ts";
 import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema, schemaFlag } from "./schema-name.ts";
@@ -59,7 +59,7 @@ export async function migrateSchema(
       await pause(lockMs);
     } catch (error) {
       // A transaction was in the way, or this one lost a deadlock with it. Others go on before the next try.
-      if (error !== tablesInUse && !hasCode(error, "40P01")) throw error;
+      if (error !== tablesInUse && !hasCode(error, "40P01") && !hasCode(error, "55P03")) throw error;
       // Under load, the tables of all steps are never free at once: some transaction holds one while it waits for another.
       mostSteps = 1;
       await pause(4 * lockMs);
@@ -90,6 +90,8 @@ async function migrateOnce(
     await connection.query("select pg_advisory_xact_lock(hashtextextended($1::text, 0))", [
       `transactional-inbox ${name}`,
     ]);
+    // A step may need a lock outside its `alters`, while traffic waits for those.
+    await connection.query(`select ${limitLockWaits(lockMs)}`);
     const place = await lookAt(connection, name);
     checkEncoding(place);
     if (!place.installed) refuseLoss(name, place, 1);

@@ -5,6 +5,10 @@ export const timeoutsOff = `
 select set_config(name, '0', true) from pg_settings
  where name in ('statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout', 'transaction_timeout')`;
 
+/** Limits each wait for a lock. It adds `ms` to `deadlock_timeout`, because only after that does the server end an automatic vacuum that is in the way. */
+export const limitLockWaits = (ms: number): string =>
+  `set_config('lock_timeout', (setting::bigint + ${ms})::text, true) from pg_settings where name = 'deadlock_timeout'`;
+
 export const migrationTable = (schema: string): string =>
   `create table if not exists ${schema}.migration (
   version         integer primary key,

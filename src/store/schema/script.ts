@@ -2,10 +2,10 @@ import { warnOfNames } from "../../options/known-options.ts";
 import { keepPlacement, stepStatements } from "./citus.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
 import { absentTables, lossText, mostNamed, onceInstalled } from "./lost-tables.ts";
-import { migrationTable, needsConversion, noteStep, timeoutsOff } from "./migration-table.ts";
+import { limitLockWaits, migrationTable, needsConversion, noteStep, timeoutsOff } from "./migration-table.ts";
 import { thisRelease, type Step } from "./release.ts";
 import { carryRights, grantRights, noteRights } from "./rights.ts";
-import { quoteSchema } from "./schema-name.ts";
+import { quoteSchema, schemaFlag } from "./schema-name.ts";
 
 /** What the script is for. */
 export interface ScriptOptions {
@@ -25,17 +25,13 @@ export function migrationScript(options: ScriptOptions = {}): string {
   const { beforeSteps, afterBaseline, afterSteps } = conversion(schema);
   const converting = `to_regclass('${schema}.v13_shift') is not null`;
   const [baseline, ...later] = thisRelease.steps.map((step, i) => stepScript(schema, step, i + 1));
-  // All at the start, and in the order in which most transactions use them, so that a deadlock is rare.
-  const altered = new Set(["log", "waiting", ...thisRelease.steps.flatMap(({ alters }) => alters)]);
-  const locks = [...altered].map(
-    (table) =>
-      `if to_regclass('${schema}.${table}') is not null then lock table ${schema}.${table} in access exclusive mode; end if;`,
-  );
-  const outdated = `not exists (select from ${schema}.migration where version = ${thisRelease.steps.length})`;
   const script = `do $migration$
 begin
 ${timeoutsOff.replace("\nselect", "perform")};
+-- Earlier migrations in this transaction may hold locks that traffic needs.
+if pg_current_xact_id_if_assigned() is not null then set local lock_timeout = '1min'; end if;
 perform pg_advisory_xact_lock(hashtextextended('transactional-inbox ${name}', 0));
+perform ${limitLockWaits(2_000)};
 end
 $migration$;
 ${refuseLoss(name)}create schema if not exists ${schema};${noteRights(schema)}${keepPlacement(schema)}
@@ -45,11 +41,62 @@ ${migrationTable(schema)}
 
 ${baseline}
 ${convertIf(converting, afterBaseline)}
-${onlyIf(outdated, locks.join("\n"))}
+${lockTables(name)}
 ${later.join("\n")}
 ${convertIf(converting, afterSteps)}${carryRights(schema)}
+set local lock_timeout = 0;
 ${role === undefined ? "" : grantRights(schema, role)}`;
   return transaction ? `begin isolation level read committed;\n${script}commit;\n` : script;
+}
+
+/**
+ * Locks the tables of the missing steps, in the order in which most transactions use them, so that a deadlock is rare. Like `lockTables` of `migrate`,
+ * it has one deadline for all tables, and waits for a vacuum with a lock that lets traffic through. A failed try releases its locks.
+ */
+function lockTables(name: string): string {
+  const schema = quoteSchema(name);
+  const altered = thisRelease.steps.flatMap(({ alters }, i) =>
+    alters.map((table) => `(${i + 1}, '${table}')`),
+  );
+  return `do $migration$
+declare
+  -- Read by itself: Citus would run the next query on a worker, where tables have other ids.
+  installed constant integer[] := array(select version from ${schema}.migration);
+  tables regclass[] := array(
+    select to_regclass('${schema}.' || name) from (values ${altered.join(", ")}) as altered (step, name)
+     where step <> all (installed) and to_regclass('${schema}.' || name) is not null
+     group by name order by name <> 'log', name <> 'waiting', min(step), name);
+  give_up constant timestamptz := clock_timestamp() + interval '1 minute';
+  patience interval := '500 ms';
+  deadline timestamptz;
+  busy regclass;
+  earlier text[];
+begin
+loop
+  earlier := array(select virtualtransaction from pg_locks where relation = any (tables) and pid is distinct from pg_backend_pid());
+  begin
+    foreach busy in array tables loop execute format('lock table %s in share update exclusive mode', busy); end loop;
+    deadline := clock_timestamp() + patience;
+    foreach busy in array tables loop
+      perform set_config('lock_timeout', greatest(1, ceil(1000 * extract(epoch from deadline - clock_timestamp())))::text, true);
+      execute format('lock table %s in access exclusive mode', busy);
+    end loop;
+    exit;
+  exception when lock_not_available or deadlock_detected then
+    if clock_timestamp() + 4 * patience > give_up then
+      raise lock_not_available using message = format(
+        'Table %s stayed in use (pid %s). Nothing was changed. End that transaction and try again, or first run: npx --no-install inbox migrate${schemaFlag(name)}',
+        busy, (select coalesce(string_agg(distinct pid::text, ', '), 'unknown') from pg_locks
+                where relation = busy and granted and virtualtransaction = any (earlier)));
+    end if;
+  end;
+  perform pg_sleep_for(4 * patience);
+  patience := 1.5 * patience;
+  tables := busy || array_remove(tables, busy);
+end loop;
+perform ${limitLockWaits(2_000)};
+end
+$migration$;`;
 }
 
 /** Ends the script if installed tables are gone. Its `create table if not exists` would bring them back empty. */

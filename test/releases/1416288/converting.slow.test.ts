@@ -8,7 +8,7 @@ import { migrate, postgres, printMigrations } from "../../../src/index.ts";
 import { ping } from "../../../src/store/ping.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { testDatabase, testPool } from "../../support/postgres.ts";
-import { until } from "../../support/wait.ts";
+import { inTime, until } from "../../support/wait.ts";
 import { importReleased } from "../build-release.ts";
 import { openShop, payment } from "../shop.ts";
 import { old, oldDatabase } from "./old-release.ts";
@@ -142,4 +142,13 @@ test("converts a schema that had to be renamed, with its bundles", async (t) => 
   assert.equal((await pool.query("select from outbox_bundle")).rowCount, 1);
   await migrate(pool, { schema });
   assert.equal(await openShop(database).admin.countWaiting({ destination: "parcels" }), 20);
+});
+
+test("the conversion does not hold the old tables while it waits for a sequence without a limit", async (t) => {
+  const { pool, schema } = await oldDatabase(t);
+  const client = await pool.connect();
+  onTestEnd(t, () => client.release(true));
+  await client.query(`begin; select nextval('${schema}.arrival')`);
+  const script = pool.query(await printMigrations({ schema, transaction: false }));
+  await assert.rejects(inTime("the script", script), { code: "55P03" });
 });

@@ -40,8 +40,7 @@ begin
   end if;
   -- Before the locks, so that running processes are not held up.${refuseRunning}
   set local lock_timeout = '3s';
-  lock table ${list(tables, "")} in access exclusive mode;
-  set local lock_timeout = 0;${refuseRunning}
+  lock table ${list(tables, "")} in access exclusive mode;${refuseRunning}
 exception when lock_not_available then
   raise object_not_in_prerequisite_state using message =
     'An open transaction uses the tables of the old release. Stop all of its processes, and let backups finish. Then migrate again. Nothing was changed.';
