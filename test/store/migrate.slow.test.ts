@@ -265,6 +265,18 @@ test("a role with rights on only some tables gets those of tally on the new tabl
   await assert.rejects(limited.query(`delete from ${schema}.route_tally`), { code: "42501" });
 });
 
+test("a role with rights on only some tables gets those of ledger_stretch on the new table stretch", async (t) => {
+  const { pool, schema } = await testDatabase(t);
+  const limited = await testRole(t, pool, `${schema}_role`);
+  const released = { version: "0.11.0", steps: thisRelease.steps.slice(0, 46) };
+  await migrateSchema(driverFor(pool), { schema }, released);
+  await pool.query(
+    `grant usage on schema ${schema} to ${schema}_role; grant all on ledger_stretch to ${schema}_role`,
+  );
+  await migrate(pool, { schema });
+  await limited.query(`insert into ${schema}.stretch values ('effect', 0, 0, now())`);
+});
+
 test("grants to the very role that is named, however it is called", async (t) => {
   const { pool, schema } = await testDatabase(t);
   const odd = `${schema}"; drop table x; --`;

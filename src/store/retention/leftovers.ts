@@ -2,7 +2,8 @@ import { onlyValue, query, type StoreCore } from "../connection.ts";
 import { forgetOldBreakers } from "../queue/breakers.ts";
 import { forgetOldRouteTally } from "../route-tally.ts";
 import { forgetOldTally } from "../tally.ts";
-import { pagesIn, pagesOf, type CleanupJob } from "./delete-part.ts";
+import type { CleanupJob } from "./delete-part.ts";
+import { cut, oldStretches, type ScannedTable } from "./stretches.ts";
 
 /** What is deleted of a consumer and a producer: by the producer's own row, or else the consumer's, and at least what a rotation deleted. */
 const deletedTo = (consumer: string, producer: string): string => `
@@ -10,18 +11,13 @@ greatest(coalesce((select k.deleted_to from inbox.retention k where k.consumer =
                   (select k.deleted_to from inbox.retention k where k.consumer = ${consumer} and k.producer = '')),
          (select k.deleted_to from inbox.retention k where k.consumer = '' and k.producer = ''))`;
 
-/** By the first index. */
-const pages = (table: string): string =>
-  `coalesce((select ${pagesIn("t")} from inbox.${table} t order by t.digest limit 1), 0)`;
-
-const endsSql = `
-select ${pages("response")} as responses, ${pages("attempt")} as attempts,
-       coalesce((select q.id + 1 from inbox.quarantine q order by q.id desc limit 1), 0)::float8 as entries`;
+/** Nothing that is younger is deleted, of any consumer. */
+const cutSql = "select to_json(coalesce(max(r.deleted_to), '-infinity')) #>> '{}' from inbox.retention r";
 
 /** By a scan of some pages, and the primary keys of the ledger for what is old. */
 const responsesSql = `
 delete from inbox.response r
- where r.ctid >= $1::text::tid and r.ctid < $2::text::tid
+ where r.ctid >= $1::text::tid and r.ctid < $2::text::tid and r.answered_at < ${cut}
    and r.answered_at < ${deletedTo("r.consumer", "''")}
    and not exists (select from inbox.ledger m where m.digest = r.digest offset 0)`;
 
@@ -32,7 +28,7 @@ delete from inbox.response r
 const attemptsSql = `
 with gone as (
   delete from inbox.attempt a
-   where a.ctid >= $1::text::tid and a.ctid < $2::text::tid and not starts_with(a.queue, '>')
+   where a.ctid >= $1::text::tid and a.ctid < $2::text::tid and a.at < ${cut} and not starts_with(a.queue, '>')
      and a.at < ${deletedTo("a.queue", "coalesce(a.producer, '')")}
      and (a.outcome = 'rejected' or not exists (select from inbox.ledger m where m.digest = a.digest offset 0))
   returning a.digest, a.outcome
@@ -42,18 +38,20 @@ delete from inbox.message m
    and not exists (select from inbox.waiting w where w.position = m.position offset 0)
    and not exists (select from inbox.quarantine q where q.digest = m.digest offset 0)`;
 
+/** An entry stays until it is purged, but needs no more looks once its id is gone. */
+const hasId = `(t.status = 'discarded' or t.repaired_digest <> t.digest) is true
+  and exists (select from inbox.message m where m.digest = t.digest and m.processed_at is null offset 0)`;
+
 /**
- * By quarantine_pkey and quarantine_digest: ids of discarded messages, and of those that were repaired under another id. Nothing else
+ * By a scan of some pages, and quarantine_digest: ids of discarded messages, and of those that were repaired under another id. Nothing else
  * may be known about the message within its window.
  */
 const discardedSql = `
 with over as materialized (
   select distinct q.digest
-    from (select q.digest, q.repaired_digest, q.status, q.queue, q.producer, q.decided_at from inbox.quarantine q
-           where q.id >= $1::float8::bigint and q.id < $2::float8::bigint offset 0) q
-   where q.digest is not null
-     and (q.status = 'discarded' or q.repaired_digest <> q.digest)
-     and not starts_with(q.queue, '>') and q.decided_at < ${deletedTo("q.queue", "q.producer")}
+    from (select t.digest, t.queue, t.producer, t.decided_at from inbox.quarantine t
+           where t.ctid >= $1::text::tid and t.ctid < $2::text::tid and (t.decided_at < ${cut}) is true and ${hasId} offset 0) q
+   where not starts_with(q.queue, '>') and q.decided_at < ${deletedTo("q.queue", "q.producer")}
      and not exists (select from inbox.quarantine o
                       where o.digest = q.digest
                         and (o.status = 'open' or o.decided_at >= ${deletedTo("q.queue", "q.producer")}) offset 0)
@@ -67,20 +65,33 @@ with over as materialized (
 )
 select count(*)::int as deleted from gone`;
 
+/** An old row that stays keeps its stretch due, because a rotation or a longer window may release it on any day. */
+const tables: readonly ScannedTable[] = [
+  { name: "response", key: "digest", since: "t.answered_at", deleteSql: responsesSql },
+  {
+    name: "attempt",
+    key: "digest",
+    since: "case when t.queue !~ '^>' then t.at end",
+    deleteSql: attemptsSql,
+  },
+  {
+    name: "quarantine",
+    key: "id",
+    since: `case when ${hasId} then t.decided_at end`,
+    deleteSql: discardedSql,
+  },
+];
+
 /**
  * What is not deleted together with an applied message: responses and attempts of messages that are not in the ledger, because their
  * generation was deleted or because they were never applied, ids that will never be applied, old counts and old breakers.
  */
 export async function leftovers(store: StoreCore): Promise<readonly CleanupJob[]> {
-  const [ends] = await query<Record<"responses" | "attempts" | "entries", number>>(store, endsSql);
-  const { responses, attempts, entries } = ends!;
+  const before = await onlyValue<string>(query(store, cutSql));
+  const jobs: CleanupJob[] = [];
+  for (const table of tables) jobs.push(await oldStretches(store, table, before));
   return [
-    besideLedger(responses, responsesSql),
-    besideLedger(attempts, attemptsSql),
-    {
-      ranges: [{ from: 0, to: entries }],
-      delete: (connection, { from, to }) => onlyValue(connection.rows(discardedSql, [from, to])),
-    },
+    ...jobs,
     {
       ranges: [{ from: 0, to: 1 }],
       async delete(connection) {
@@ -92,11 +103,3 @@ export async function leftovers(store: StoreCore): Promise<readonly CleanupJob[]
     },
   ];
 }
-
-const besideLedger = (end: number, sql: string): CleanupJob => ({
-  ranges: [{ from: 0, to: end }],
-  async delete(connection, part) {
-    await connection.rows(sql, pagesOf(part));
-    return 0;
-  },
-});

@@ -120,7 +120,7 @@ export async function oldMessages(store: StoreCore): Promise<CleanupJob> {
 }
 
 /** Stretches that follow each other without a gap are one range. */
-function rangesOf(firstPages: readonly number[]): readonly Range[] {
+export function rangesOf(firstPages: readonly number[]): readonly Range[] {
   const ranges: Range[] = [];
   for (const page of firstPages) {
     const last = ranges.at(-1);

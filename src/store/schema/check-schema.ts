@@ -14,7 +14,7 @@ interface Known {
 }
 
 /** This release, with the number of steps that release.ts lists. A test compares the two. */
-export const thisVersion: Known = { version, steps: { length: 50 } };
+export const thisVersion: Known = { version, steps: { length: 51 } };
 
 /**
  * Throws unless this release can work with the schema: `schema-missing`, `schema-outdated` if steps are missing, and

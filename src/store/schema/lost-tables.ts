@@ -27,6 +27,7 @@ export const tablesByStep = (): Readonly<Record<number, readonly string[]>> => (
   24: ["declared_route"],
   27: ["route_tally"],
   30: ["inbox_history"],
+  50: ["stretch"],
 });
 
 /** Returns the tables of a schema at this version. */

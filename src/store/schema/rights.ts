@@ -79,10 +79,10 @@ begin
        and (c.relkind in ('r', 'v') or c.relkind = 'S' and g.privilege <> 'DELETE')
     union all
     -- Whoever reads or writes the state of workers does the same with that of breakers, also with rights on only some tables.
-    -- The same goes for the counts of consumers, and those of their routes, and for waiting messages and the history.
+    -- The same goes for the counts of consumers, and those of their routes, for waiting messages and the history, and for the cleanup's notes.
     select format('grant %s on %s to %s', a.privilege_type, c.oid::regclass,
                   case when a.grantee = 0 then 'public' else a.grantee::regrole::text end)
-      from pg_class c join pg_class w on w.relnamespace = c.relnamespace and (c.relname, w.relname) in (('breaker', 'worker'), ('route_tally', 'tally'), ('inbox_history', 'waiting')),
+      from pg_class c join pg_class w on w.relnamespace = c.relnamespace and (c.relname, w.relname) in (('breaker', 'worker'), ('route_tally', 'tally'), ('inbox_history', 'waiting'), ('stretch', 'ledger_stretch'), ('stretch', 'effect')),
            aclexplode(w.relacl) a
      where c.relnamespace = '${schema}'::regnamespace and not noted -> 'known' @> to_jsonb(c.oid)
        and a.grantee <> c.relowner and a.privilege_type in ('SELECT', 'INSERT', 'UPDATE', 'DELETE')

@@ -693,6 +693,15 @@ create table inbox.source (
   constraint source_pkey PRIMARY KEY (consumer, source)
 );
 
+-- As ledger_stretch, for other tables: the cleanup skips 16 pages of a file until their oldest time has left the window. Rows may be deleted at any time.
+create table inbox.stretch (
+  table_name text collate "C" not null,
+  first_page bigint not null,
+  file oid not null,
+  oldest timestamp with time zone not null,
+  constraint stretch_pkey PRIMARY KEY (table_name, first_page)
+);
+
 -- How many messages had each outcome in each minute. Processes add to it every ten seconds. Kept for 14 days.
 create table inbox.tally (
   minute timestamp with time zone not null,

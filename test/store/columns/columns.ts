@@ -128,6 +128,7 @@ export const ownText: Readonly<Record<string, string>> = {
   schema_pattern: "consumer pattern",
   slot: "queue wanted_for",
   source: "consumer source history copy_name route",
+  stretch: "table_name",
   tally: "consumer outcome",
   timeline: "server",
   waiting: "queue state payload_key_id fingerprint_mode fingerprint last_code source overtaken_as",

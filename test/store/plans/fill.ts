@@ -69,7 +69,7 @@ const fillers: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** These are not filled. They grow with the time or the tenants, or by a row for 16 pages of ids. */
-const slowlyGrowing = ["ledger_stretch", "rate", "route_tally", "tally"];
+const slowlyGrowing = ["ledger_stretch", "rate", "route_tally", "stretch", "tally"];
 
 export const filledTables: readonly string[] = Object.keys(fillers);
 

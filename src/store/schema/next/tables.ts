@@ -40,4 +40,17 @@ comment on column inbox.slot.next_passed is
 comment on column inbox.slot.wanted_for is
   'Sources whose messages have waited for this lease. If the worker does not take them all, its top-ups end with the rows wanted_after. After the lease, the slot is theirs until wanted_until.';`,
   ),
+  step(
+    "stretches",
+    [],
+    `create table inbox.stretch (
+  table_name text collate "C" not null,
+  first_page bigint not null,
+  file oid not null,
+  oldest timestamptz not null,
+  constraint stretch_pkey primary key (table_name, first_page)
+);
+comment on table inbox.stretch is
+  'As ledger_stretch, for other tables: the cleanup skips 16 pages of a file until their oldest time has left the window. Rows may be deleted at any time.';`,
+  ),
 ];
