@@ -21,6 +21,9 @@ if (first === undefined || first.startsWith("-")) {
 } else if (first === "waits") {
   const { benchWaits } = await import("./waits/main.ts");
   await benchWaits(others);
+} else if (first === "ordinary") {
+  const { benchOrdinary } = await import("./ordinary/main.ts");
+  await benchOrdinary(others);
 } else if (first === "idle") {
   const { benchIdle } = await import("./idle.ts");
   await benchIdle(others);
