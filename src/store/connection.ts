@@ -126,14 +126,27 @@ export async function onlyValue<Value>(rows: Promise<readonly unknown[]>): Promi
   return Object.values(row ?? {})[0] as Value;
 }
 
+/** Makes a function that runs one statement with settings of its own, and adds `mark` to that statement. */
+const queryWith =
+  (settings: string, mark = "") =>
+  <Row>(store: StoreCore, text: string, values?: readonly unknown[]): Promise<Row[]> =>
+    withDriverConnection(store, (connection) => {
+      const sql = text + mark;
+      if (connection.sharesTransaction !== true)
+        return inOneTransaction<Row>(store, connection, { begin: "begin", settings, sql, values });
+      void connection.query(settings);
+      return over(store, connection).rows<Row>(sql, values);
+    });
+
 /** Runs one statement on a connection of its own. Resolves when it is committed. */
-export const query = <Row>(store: StoreCore, sql: string, values?: readonly unknown[]): Promise<Row[]> =>
-  withDriverConnection(store, (connection) => {
-    if (connection.sharesTransaction !== true)
-      return inOneTransaction<Row>(store, connection, { begin: "begin", sql, values });
-    void connection.query(noJitSql);
-    return over(store, connection).rows<Row>(sql, values);
-  });
+export const query = queryWith(noJitSql);
+
+/** As `queryByIndex`, for a statement that runs several times a second and takes longer to plan than to run. Each session plans it once. */
+export const queryOften = queryWith(
+  `${noJitSql}, set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),
+       set_config('plan_cache_mode', 'force_generic_plan', true)`,
+  byIndexMark,
+);
 
 // A role may have another default. After waiting for a lock, the next statement must see what was committed meanwhile.
 const begin = "begin isolation level read committed";
@@ -209,10 +222,16 @@ export const queryCommitted = <Row>(
 async function inOneTransaction<Row>(
   store: StoreFacts,
   connection: DriverConnection,
-  sent: { readonly begin: string; readonly sql: string; readonly values: readonly unknown[] | undefined },
+  sent: {
+    readonly begin: string;
+    readonly settings?: string;
+    readonly sql: string;
+    readonly values: readonly unknown[] | undefined;
+  },
 ): Promise<Row[]> {
   void connection.query(sent.begin);
   void connection.query(noJit);
+  if (sent.settings !== undefined && sent.settings !== noJitSql) void connection.query(sent.settings);
   const answer = over(store, connection).rows<Row>(sent.sql, sent.values);
   const committed = commit(connection);
   // Also after an error: postgres.js cannot reconnect a connection that was closed with the commit still unwritten.

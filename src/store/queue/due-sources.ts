@@ -1,5 +1,5 @@
 import { textArray } from "../array.ts";
-import { queryByIndex, type StoreCore } from "../connection.ts";
+import { queryOften, type StoreCore } from "../connection.ts";
 
 const ofSource = `from inbox.waiting w
                  where w.queue = $1::text and w.source = n.name and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')`;
@@ -32,6 +32,6 @@ export const dueSources = async (
   consumer: string,
   among: readonly string[],
 ): Promise<readonly string[]> =>
-  (await queryByIndex<{ readonly name: string }>(store, dueSql, [consumer, textArray(among)])).map(
+  (await queryOften<{ readonly name: string }>(store, dueSql, [consumer, textArray(among)])).map(
     ({ name }) => name,
   );

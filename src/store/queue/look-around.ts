@@ -1,4 +1,4 @@
-import { query, type StoreCore } from "../connection.ts";
+import { queryOften, type StoreCore } from "../connection.ts";
 import { backlogSql, type Backlog } from "./backlog.ts";
 import { pauseColumns, pauseValues, type Pauses } from "./pauses.ts";
 
@@ -17,4 +17,4 @@ select b."dueInMs", ${pauseColumns},
 
 /** Finds out with one statement whether a consumer has anything to do. */
 export const lookAround = async (store: StoreCore, consumer: string): Promise<Look> =>
-  (await query<Look>(store, lookSql, pauseValues({ consumer, routes: store.routes })))[0]!;
+  (await queryOften<Look>(store, lookSql, pauseValues({ consumer, routes: store.routes })))[0]!;

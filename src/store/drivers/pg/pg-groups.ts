@@ -124,7 +124,7 @@ function mixedGroups(entries: readonly Entry[], status: string | null, oneByOne:
       add("chain", entries.slice(i));
       break;
     } else {
-      const isSimple = entry.wireValues.length === 0 && entry.statement.text !== noJitSql;
+      const isSimple = entry.wireValues.length === 0 && !entry.statement.text.startsWith(noJitSql);
       add(isSimple ? "simple" : "control", [entry]);
       open = undefined;
       inTransaction = false;
@@ -134,7 +134,7 @@ function mixedGroups(entries: readonly Entry[], status: string | null, oneByOne:
 }
 
 const isOnlyNoJit = ({ entries }: Group): boolean =>
-  entries.length === 1 && entries[0]!.statement.text === noJitSql;
+  entries.length === 1 && entries[0]!.statement.text.startsWith(noJitSql);
 
 const isChain = (entries: readonly Entry[], at: number): boolean =>
   entries[at]?.statement.text === "commit" && begins(entries[at + 1]) && allShareSync(entries, at + 2);
