@@ -147,7 +147,7 @@ function makeInbox(
   );
   const webhooks = share === unshared ? undefined : webhooksOf(share);
   const storing = webhooks ? { ...context, store: pastHandlers(made.store, webhooks.spare) } : context;
-  const acceptLanes = createAcceptLanes(storing, wakers.wakeAll);
+  const acceptLanes = createAcceptLanes(storing, wakers.stored);
   const calls = new OpenCalls(pause);
 
   /** Takes in one message of a caller, and resolves with its outcome. */

@@ -1,3 +1,4 @@
+import type { Placed } from "../store/queue/take.ts";
 import type { TakePlan } from "./take-planner.ts";
 
 /** What a worker or a relay knows. Times are by `performance.now()`. */
@@ -14,6 +15,10 @@ export interface TakeState {
   readonly hasFinishedSlots: boolean;
   /** From when the queue may have work for it. `Infinity`: not before the next event. */
   readonly workAt: number;
+  /** Whether this process has committed rows for it since the last take. */
+  readonly hasCommitted: boolean;
+  /** Whether a line has ended since the last take, and nothing is likely to wait behind it. */
+  readonly hasFreed: boolean;
   /** When the last take ended, and the last one that could top up its slots or came after a rest. */
   readonly tookAt: number;
   readonly toppedUpAt: number;
@@ -23,13 +28,17 @@ export interface TakeState {
   readonly lastTake: "short" | "full" | "spare";
 }
 
-/** Which slots a take searches: the free ones, then also its own, both in turns, or only its own. */
-export type SlotChoice = "free" | "free-first" | "in-turn" | "own";
+/** Which slots a take searches: the free ones, then also its own, both in turns, only its own, or the free ones that commits have named. */
+export type SlotChoice = "named" | "free" | "free-first" | "in-turn" | "own";
 
 /** A take. With `maxMessages: 0`, it only gives slots back. */
 export interface Take {
   readonly plan: TakePlan;
   readonly slots: SlotChoice;
+  /** With `named`: set if all committed rows are in the slot of this one. */
+  readonly only?: Placed | undefined;
+  /** With `named`: whether nothing suggests that other rows wait behind its lines. */
+  readonly isCalm?: () => boolean;
 }
 
 /** An event ends any sleep early. */
@@ -61,10 +70,13 @@ export function topUpsFrom(state: Pick<TakeState, "openSince" | "toppedUpAt" | "
 /** Decides whether to take from the queue or to sleep. */
 export function nextStep(state: TakeState, now: number): NextStep {
   const { plan, closedMs, openSince, workAt, lastTake } = state;
-  if (now < workAt) return { sleepUntil: workAt };
+  const giveBack: NextStep = { take: { plan: nothing, slots: "free" } };
+  if (now < workAt && !state.hasCommitted)
+    return state.hasFreed && state.hasFinishedSlots ? giveBack : { sleepUntil: workAt };
   if (closedMs > 0) return { sleepUntil: now + closedMs };
   const topUpAt = openSince < Infinity ? state.toppedUpAt + topUpEveryMs : Infinity;
   if (plan !== undefined) {
+    if (now < workAt) return { take: { plan, slots: "named" } };
     if (lastTake !== "full" && now >= topUpsFrom(state)) return { take: { plan, slots: "free-first" } };
     return { take: { plan, slots: now >= topUpAt ? "in-turn" : "free" } };
   }
@@ -73,6 +85,6 @@ export function nextStep(state: TakeState, now: number): NextStep {
   const spareAt = state.hasNoneWaiting && lastTake !== "spare" ? topUpAt : Infinity;
   if (now >= spareAt) return { take: { plan: sparePlan, slots: "own" } };
   const giveBackAt = state.hasFinishedSlots ? state.tookAt + giveBackMs : Infinity;
-  if (now >= giveBackAt) return { take: { plan: nothing, slots: "free" } };
+  if (now >= giveBackAt) return giveBack;
   return { sleepUntil: Math.min(spareAt, giveBackAt, now + recheckMs) };
 }

@@ -33,13 +33,13 @@ export interface LeaseRequest extends Omit<TakeRequest, "workerId" | "leaseMs" |
   readonly slots?: SlotChoice;
   /** Rows in hand that have not begun, and whose lines this take may continue. */
   readonly continues?: readonly TakenMessage[] | undefined;
-  /** Called when a line of this take has ended, and when a slot is finished, so that it can be given back. */
-  readonly onFree: () => void;
+  /** Called when a line of this take has ended, and when a slot is finished, so that it can be given back. `isClean`: no row has failed or was left. */
+  readonly onFree: (isClean: boolean) => void;
 }
 
 interface Line extends HeldLine {
   readonly name: string;
-  readonly onFree: () => void;
+  readonly onFree: LeaseRequest["onFree"];
   size: number;
 }
 
@@ -115,11 +115,12 @@ export class SlotLeases {
     if (line !== undefined) line.isStuck = true;
   }
 
-  /** Call it once for each row, whatever became of it. If that is still to be written, say so, and call `written` afterwards. */
-  done(row: InHand, { isWritten } = { isWritten: true }): void {
+  /** Call it once for each row, whatever became of it. If that is still to be written, say so, and call `written` afterwards. Returns false if its lease is lost. */
+  done(row: InHand, { isWritten } = { isWritten: true }): boolean {
     const held = this.#find(row.lease);
     if (held !== undefined) held.open--;
     if (isWritten) this.written(row);
+    return held !== undefined;
   }
 
   /** What became of a row is committed. Before that, a top-up would hand the row out again. */
@@ -131,7 +132,7 @@ export class SlotLeases {
     if (--line.size > 0) return;
     const end = (): void => {
       held.lines.delete(line.name);
-      line.onFree();
+      line.onFree(!line.isStuck && !line.hindered);
     };
     if (!line.hindered) return end();
     held.open++;
@@ -167,7 +168,7 @@ export class SlotLeases {
     const askedAt = performance.now();
     // A finished slot may be on its way back. The others must not go back before this take has ended, or its rows would have no lease.
     const own =
-      slots === "free"
+      slots === "free" || slots === "named"
         ? []
         : [...this.#held.values()].filter((one) => one.open > 0 && askedAt < one.validUntil);
     for (const held of own) held.open++;
@@ -194,7 +195,7 @@ export class SlotLeases {
       for (const message of valid) this.#add(message, { validUntil: askedAt + leaseMs, onFree });
       return { messages: valid, more };
     } finally {
-      if (own.filter((held) => --held.open === 0).length > 0) onFree();
+      if (own.filter((held) => --held.open === 0).length > 0) onFree(false);
     }
   }
 

@@ -6,6 +6,7 @@ import { RetryGate } from "../queue/retry-gate.ts";
 import type { Take } from "../queue/next-step.ts";
 import { SlotLeases } from "../queue/slot-leases.ts";
 import { foundNothing, TakeLoop, type Found, type Room } from "../queue/take-loop.ts";
+import type { NewEffect } from "../store/effects/effect.ts";
 import { recallPutOff, retryNow } from "../store/queue/list-waiting.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { Wake } from "../util/wake.ts";
@@ -54,6 +55,7 @@ export class DestinationWorker {
     room: () => this.#room(),
     take: (take) => this.#take(take),
     lookAgainAt: (tookAt) => this.#lookAgainAt(tookAt),
+    onSurprise: () => this.#context.pace.stir(),
   });
   /** Ends the wait before the next try to open the destination. */
   readonly #reopen = new Wake();
@@ -96,7 +98,6 @@ export class DestinationWorker {
       destination: name,
       slots: this.#slots,
       onSettled: (count) => {
-        context.pace.stir();
         this.#hand.settled(count);
         this.#onFree();
       },
@@ -149,8 +150,10 @@ export class DestinationWorker {
       sender: this.#sender,
       settler: this.#settler,
       record: this.#record,
-      onFree: () => {
+      onFree: (isCalm) => {
         this.#settler.write();
+        // A retry, or the next effect of the key, may be due soon.
+        if (!isCalm) context.pace.stir();
         // The slot may stay leased, and then nothing else tells that its key is free.
         if (this.#taker.hasBacklog) this.#loop.expect();
       },
@@ -160,6 +163,11 @@ export class DestinationWorker {
   /** Whether it has nothing to do until `wake` is called. */
   get idle(): boolean {
     return this.#loop.isIdle;
+  }
+
+  /** Whether it needs no poll now. */
+  get searches(): boolean {
+    return this.#loop.searches;
   }
 
   /** Whether a pause keeps it from sending anything now, even an effect that has not failed yet. */
@@ -181,6 +189,15 @@ export class DestinationWorker {
 
   wake(): void {
     this.#loop.hint();
+  }
+
+  /** This process has stored an effect, which is only given if it is committed. Returns false if polls must find it. */
+  offer(effect: NewEffect | undefined): boolean {
+    // A relay that never slows down collects effects between its polls.
+    const isQuiet = this.#context.limits.quietPollMs > 0 && !this.#isScheduled && !this.#pause.isOn;
+    if (!isQuiet || effect === undefined || effect.delayMs !== undefined) return false;
+    this.#loop.committed(effect);
+    return true;
   }
 
   /** Lets a probe go at once, to the destination and to each of its recipients. */

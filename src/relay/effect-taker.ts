@@ -18,8 +18,8 @@ export interface EffectTakerParts
   readonly context: RelayContext;
   readonly retries: RetryGate;
   readonly sender: Sender;
-  /** Called when a line has ended, or a slot is finished. */
-  readonly onFree: () => void;
+  /** Called when a line has ended, or a slot is finished. `isCalm`: nothing is likely to wait behind it. */
+  readonly onFree: (isCalm: boolean) => void;
 }
 
 /** The pause after a take grows by this time with each effect taken, up to `gatherMs`. So only a steady stream waits noticeably. */
@@ -115,21 +115,22 @@ export class EffectTaker {
     continues?: readonly TakenMessage[],
   ): Promise<readonly TakenMessage[]> {
     const { context, hand, onFree, settings, slots } = this.#parts;
-    const { plan } = take;
+    const { plan, only, isCalm } = take;
     const { messages, more } = await slots.take({
       ...plan,
       slots: take.slots,
+      only,
       continues,
       maxBytes: maxBytesInHand,
       passOver: passOver.length > 0 ? passOver : undefined,
       done: [],
-      onFree,
+      onFree: (isClean) => onFree(isClean && isCalm?.() === true),
     });
     context.watch.works();
     this.#hasMore = more;
     if (messages.length === 0) return messages;
     this.hasBacklog = messages.length >= Math.min(plan.maxMessages, plan.maxOfSlot);
-    context.pace.stir();
+    if (take.slots !== "named") context.pace.stir();
     hand.took(messages);
     warnOfUnencrypted(context, settings.name, messages);
     publish("relay-taken", { destination: settings.name, size: messages.length });

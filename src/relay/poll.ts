@@ -4,8 +4,8 @@ import { destinationQueue } from "../store/queue/queue-name.ts";
 import type { DestinationWorker } from "./destination-worker.ts";
 import type { RelayContext } from "./relay-context.ts";
 
-/** A look is slow if it takes more than this share of the time between two looks. */
-const slowShare = 0.2;
+/** Looks are slow if so many in a row take `ms` longer than the quickest one. So a distant server or one late answer is no reason. */
+const slow = { looks: 8, ms: 5, mostDistantMs: 50 };
 const awayPollMs = 500;
 
 /**
@@ -18,21 +18,25 @@ export function pollForWork(
 ): () => void {
   let stopped = false;
   let timer: NodeJS.Timeout | undefined;
-  const busy = { slowMs: 5, slowUntil: 0 };
-  const quiet = { slowMs: slowShare * limits.quietPollMs, slowUntil: 0 };
+  let quickestMs = slow.mostDistantMs;
+  let slowLooks = 0;
+  let slowUntil = 0;
 
   async function look(startedAt: number): Promise<void> {
-    const idle = workers.filter((worker) => worker.idle);
+    const idle = workers.filter((worker) => !worker.searches);
     if (idle.length === 0 && !pace.hasRiders) return;
     const queues = idle.map(({ name }) => destinationQueue(name));
-    const speed = pace.isQuiet ? quiet : busy;
-    const fromMarks = startedAt < speed.slowUntil;
+    const fromMarks = startedAt < slowUntil;
     const found = await (pace.hasRiders
       ? pace.carry((connection) => withWorkIn(connection, queues, fromMarks))
       : withWork(store, queues, fromMarks));
     const now = performance.now();
     // An old snapshot may keep settled effects in the indexes. Then it is faster to start from the marks.
-    if (now - startedAt > speed.slowMs) speed.slowUntil = now + 60_000;
+    if (!fromMarks) {
+      quickestMs = Math.min(quickestMs, now - startedAt);
+      slowLooks = now - startedAt > quickestMs + slow.ms ? slowLooks + 1 : 0;
+      if (slowLooks >= slow.looks) slowUntil = now + 60_000;
+    }
     watch.works();
     for (const worker of idle) if (found.includes(destinationQueue(worker.name))) worker.wake();
   }
@@ -49,9 +53,9 @@ export function pollForWork(
     timer = setTimeout(() => void pace.rest(startedAt).then(repeat), watch.away ? awayPollMs : pauseMs);
   }
 
-  const names = new Set(workers.map(({ name }) => name));
-  const stopListening = onRequest((schema, destination) => {
-    if (schema === store.schema && names.has(destination)) pace.stir();
+  const byName = new Map(workers.map((worker) => [worker.name, worker]));
+  const stopListening = onRequest((schema, destination, committed) => {
+    if (schema === store.schema && byName.get(destination)?.offer(committed) === false) pace.stir();
   });
   void repeat();
   return () => {

@@ -14,6 +14,8 @@ const ready: TakeState = {
   openSince: Infinity,
   hasFinishedSlots: false,
   workAt: -Infinity,
+  hasCommitted: false,
+  hasFreed: false,
   tookAt: now - 100,
   toppedUpAt: now - 100,
   topUpMs: 0,
@@ -30,6 +32,15 @@ const table: readonly (readonly [string, Partial<TakeState>, string])[] = [
   ["it sleeps until work is expected", { workAt: now + 40 }, "sleep 40"],
   ["a pause forbids a take", { closedMs: 700 }, "sleep 700"],
   ["a pause without work costs no wake-up", { closedMs: 700, workAt: Infinity }, "sleep Infinity"],
+  ["it takes committed rows without a search", { workAt: Infinity, hasCommitted: true }, "take 32 named"],
+  ["a search that is due finds them too", { hasCommitted: true }, "take 32 free"],
+  ["they wait for the end of a pause", { workAt: Infinity, hasCommitted: true, closedMs: 70 }, "sleep 70"],
+  ["and for room", { ...full, workAt: Infinity, hasCommitted: true }, "sleep 1000"],
+  [
+    "after a calm line, it only gives the slot back",
+    { workAt: Infinity, hasFreed: true, hasFinishedSlots: true },
+    "take 0 free",
+  ],
   ["after a short take, it also searches its own slots", { openSince: longAgo }, "take 32 free-first"],
   [
     "while free slots fill the hand, it leaves its own alone",
@@ -76,6 +87,8 @@ test("in no state does it sleep although it has room, work and no pause, or ask 
     openSince: [longAgo, now, Infinity],
     hasFinishedSlots: [false, true],
     workAt: [-Infinity, now, now + 1, Infinity],
+    hasCommitted: [false, true],
+    hasFreed: [false, true],
     tookAt: [-Infinity, now],
     toppedUpAt: [-Infinity, now],
     topUpMs: [0, 100],
@@ -88,8 +101,9 @@ test("in no state does it sleep although it has room, work and no pause, or ask 
   ) as TakeState[];
   for (const state of states) {
     const step = nextStep(state, now);
-    const mayTake = state.workAt <= now && state.closedMs <= 0;
-    if ("take" in step) assert.ok(mayTake, JSON.stringify(state));
+    const mayTake = (state.workAt <= now || state.hasCommitted) && state.closedMs <= 0;
+    if ("take" in step)
+      assert.ok(mayTake || (state.hasFreed && step.take.plan.maxMessages === 0), JSON.stringify(state));
     else assert.ok(step.sleepUntil > now && !(mayTake && state.plan), JSON.stringify(state));
   }
 });

@@ -22,7 +22,7 @@ import { ignoringUnstored, takesTypeOf } from "../handlers/ignoring.ts";
 import { announce } from "../report/announce.ts";
 
 /** Lanes that store messages in the waiting queue instead of handling them. `onStored` is called after each batch. */
-export const createAcceptLanes = (context: LaneContext, onStored: () => void): Lanes => {
+export const createAcceptLanes = (context: LaneContext, onStored: (batch?: Batch) => void): Lanes => {
   const { lanes, maxBatch } = context.settings;
   // Storing takes no advisory lock for a key.
   const plan = {
@@ -40,9 +40,9 @@ export const createAcceptLanes = (context: LaneContext, onStored: () => void): L
     (batch) => {
       for (const { request } of batch) {
         const place = request?.unapplied?.behind;
-        if (place !== undefined) place.wake = onStored;
+        if (place !== undefined) place.wake = () => onStored();
       }
-      return acceptBatch(context, batch).then(onStored);
+      return acceptBatch(context, batch).then(() => onStored(batch));
     },
   );
 };
@@ -195,7 +195,7 @@ export interface SourceAcceptor {
 export function createSourceAcceptor(
   context: LaneContext,
   stopping: AbortSignal,
-  onStored: () => void,
+  onStored: (batch?: Batch) => void,
 ): SourceAcceptor {
   const stash = createStash((key, take) => lanes.again(key, take), stopping);
   const failures = keepMessages({ stopping, stash, soon: () => undefined });

@@ -15,6 +15,7 @@ import { TakePlanner } from "../../queue/take-planner.ts";
 import { within } from "../../util/within.ts";
 import type { Sources } from "../../store/queue/routes.ts";
 import type { TakenMessage } from "../../store/queue/take.ts";
+import { isTakenBy } from "../../store/queue/unrouted.ts";
 import { idDigestBehind } from "../stored-webhooks/own-place.ts";
 import { isStoreAway } from "../failure/classify-error.ts";
 import { leave, leaveFollowers } from "../failure/blocked-keys.ts";
@@ -91,10 +92,11 @@ export class QueueFeed {
     room: () => this.#room(),
     take: (take) => this.#take(take),
     lookAgainAt: (tookAt, emptyTakes) => tookAt + this.#lookAgainMs(emptyTakes),
+    onSurprise: () => this.#parts.wakeOthers(),
   });
   readonly #timers = new Set<NodeJS.Timeout>();
   readonly #longestIdleMs: number;
-  #feeding: Promise<void> = Promise.resolve();
+  #feeding: Promise<void> | undefined;
   #stopped = false;
   /** Whether a line has ended since the last take. The next message of its key may belong to another route. */
   #hasFreed = false;
@@ -141,6 +143,18 @@ export class QueueFeed {
   /** There may be something to take now. */
   wake(): void {
     this.#loop.expect();
+  }
+
+  /** This process has stored a message. Returns true if a lane is free for it, so that no other worker needs to know. */
+  offer({ source, digest, message, request }: Item): boolean {
+    const { context, router, isPolled } = this.#parts;
+    const isFree = this.#inHand.size + this.#loop.committedRows < context.settings.lanes;
+    const isRunning = this.#feeding !== undefined && !this.#stopped && !context.pause.isOn;
+    // The copy of a webhook may have to wait for its sender's repeat.
+    if (!isPolled || !isRunning || !isFree || request !== undefined) return false;
+    if (!isTakenBy(router.taker, source)) return false;
+    this.#loop.committed({ key: message.key, digest });
+    return true;
   }
 
   /** There will be something to take in so many milliseconds. */
@@ -265,7 +279,7 @@ export class QueueFeed {
     );
   }
 
-  async #take({ plan, slots }: Take): Promise<Found> {
+  async #take({ plan, slots, only, isCalm }: Take): Promise<Found> {
     const { context, router, isEnding, wakeOthers, due } = this.#parts;
     const beganAt = performance.now();
     try {
@@ -279,7 +293,9 @@ export class QueueFeed {
       this.#hasFreed = false;
       const maxBytes = maxBytesInHand - this.#inHand.bytes;
       const maxMessages = isPaused || isStalled ? 0 : plan.maxMessages;
-      this.#served.set(this, maxMessages > 0 ? sources : []);
+      // A take that only gives slots back may come from an idle route.
+      const hasRoom = maxMessages > 0 || (this.#inHand.size === 0 && !isPaused && !isStalled);
+      this.#served.set(this, hasRoom ? sources : []);
       const served = [...this.#served.values()];
       const { messages, more } = await this.#slots.take({
         ...plan,
@@ -290,7 +306,8 @@ export class QueueFeed {
         done,
         sources,
         slots,
-        onFree: this.#onFree,
+        only,
+        onFree: (isClean) => this.#onFree(isClean && isCalm?.() === true),
       });
       if (hasFreed && router.hasNeighbours) wakeOthers();
       if (messages.length > 0) publish("taken", { consumer: context.name.consumer, size: messages.length });
@@ -326,10 +343,10 @@ export class QueueFeed {
     }
   }
 
-  readonly #onFree = (): void => {
-    this.#hasFreed = true;
-    this.wake();
-  };
+  #onFree(isCalm: boolean): void {
+    this.#hasFreed ||= !isCalm;
+    this.#loop.freed(isCalm);
+  }
 
   /** Gives back the retries that have no room, and resolves with the other messages. If that rejects, it gives back all. */
   async #withinLimit(taken: readonly TakenMessage[]): Promise<readonly TakenMessage[]> {
@@ -406,9 +423,8 @@ export class QueueFeed {
   #release(taking: Taking): void {
     this.#inHand.remove(taking);
     this.#prober.gate.limit.release(taking.position);
-    this.#slots.done(taking);
     // A line whose lease was lost ends without `onFree`.
-    if (this.#inHand.size === 0) this.wake();
+    if (!this.#slots.done(taking) && this.#inHand.size === 0) this.wake();
     else this.#loop.poke();
   }
 }

@@ -1,23 +1,36 @@
+import type { Batch, Item } from "../item.ts";
+
+/** Returns true if a worker takes a stored message at once. */
+type Offer = (stored: Item) => boolean;
+
 /** Wakes workers when messages were stored for them. */
 export interface Wakers {
   /** Adds a worker of this process. Returns a function that removes it. */
-  add(wake: () => void): () => void;
+  add(wake: () => void, offer?: Offer): () => void;
   /** Wakes the workers here at once, and those of other processes by a notification. */
   wakeAll(): void;
+  /** The same after storing messages, unless workers here take the whole batch at once. */
+  stored(batch?: Batch): void;
 }
 
 /** `notify` tells other processes. */
 export function createWakers(notify: () => Promise<void>): Wakers {
-  const wakers = new Set<() => void>();
+  const wakers = new Map<() => void, Offer | undefined>();
   const hint = createHinter(notify);
+  const isTaken = (item: Item): boolean =>
+    item.processed?.outcome === "stored" && [...wakers.values()].some((offer) => offer?.(item));
+  function wakeAll(): void {
+    for (const wake of wakers.keys()) wake();
+    hint();
+  }
   return {
-    add(wake) {
-      wakers.add(wake);
+    add(wake, offer) {
+      wakers.set(wake, offer);
       return () => void wakers.delete(wake);
     },
-    wakeAll() {
-      for (const wake of wakers) wake();
-      hint();
+    wakeAll,
+    stored(batch) {
+      if (batch?.every(isTaken) !== true) wakeAll();
     },
   };
 }

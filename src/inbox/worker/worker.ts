@@ -294,7 +294,7 @@ export function createWorker({
     acceptor ??= createSourceAcceptor(
       { ...running, store: servers.forStoring(outages) },
       stopping.signal,
-      wakers.wakeAll,
+      wakers.stored,
     );
     acceptor.submit(item);
   }
@@ -319,7 +319,10 @@ export function createWorker({
     async start() {
       leavePool = ofPool.reserve();
       if (host !== undefined) return context.pause.load(servers.learning()).then(() => feed.start());
-      forget = wakers.add(() => watch.hint());
+      forget = wakers.add(
+        () => watch.hint(),
+        (stored) => feed.offer(stored),
+      );
       if (call === undefined) context.upkeep.begin();
       await router.start();
       rereader?.start();

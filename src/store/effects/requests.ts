@@ -1,5 +1,7 @@
-/** Called when this process has just stored effects. Their transaction may still be open. */
-export type RequestListener = (schema: string, destination: string) => void;
+import type { NewEffect } from "./effect.ts";
+
+/** Called when this process has just stored an effect. Without `committed`, its transaction may still be open. */
+export type RequestListener = (schema: string, destination: string, committed?: NewEffect) => void;
 
 const listeners = new Set<RequestListener>();
 
@@ -12,4 +14,9 @@ export function onRequest(listener: RequestListener): () => void {
 /** Tells the relays of this process about effects. */
 export function noteRequests(schema: string, effects: readonly { readonly destination: string }[]): void {
   for (const listener of listeners) for (const { destination } of effects) listener(schema, destination);
+}
+
+/** The same after their commit. */
+export function noteCommitted(schema: string, effects: readonly NewEffect[]): void {
+  for (const listener of listeners) for (const one of effects) listener(schema, one.destination, one);
 }

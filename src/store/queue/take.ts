@@ -56,6 +56,9 @@ export interface TopUp {
   readonly isInTurn: boolean;
 }
 
+/** What decides the slot of a message or an effect. */
+export type Placed = Pick<TakenMessage, "key" | "digest">;
+
 export interface TakeRequest {
   readonly workerId: string;
   readonly leaseMs: number;
@@ -74,6 +77,8 @@ export interface TakeRequest {
   /** The sources of all routes that share this worker's leases. It gives way to the processes of other routes. Default: all. */
   readonly served?: Sources;
   readonly topUp?: TopUp;
+  /** Searches only the slot of this row. Not together with a top-up. */
+  readonly only?: Placed | undefined;
   /** Leases to give back first. */
   readonly done: readonly Lease[];
 }
@@ -102,7 +107,7 @@ const topUpParameters = `$12::text::smallint[], $13::text::bigint[], $14::text::
  */
 const takeSql = `
 select ${columns}
-  from inbox.take_spread_more(${parameters}, ${topUpParameters}, $18::text::text[]) t`;
+  from inbox.take_spread_more(${parameters}, ${topUpParameters}, $18::text::text[], inbox.slot_of($19::text, $20::text::uuid)) t`;
 
 /** A function, because a join here would not see effects that were committed while the statement ran. */
 const withDeadlines = (call: string): string => `
@@ -113,7 +118,9 @@ select t.*, d.left_ms as "leftMs", d.tried_ms as "triedMs", d.unclear
   from taken t
   left join inbox.deadlines(array(select "position"::bigint from taken where may_have_deadline),
                             array(select "position"::bigint from taken where suspect)) d on d.effect = t."position"`;
-const takeEffectsSql = withDeadlines(`inbox.take_effects_spread(${parameters})`);
+const takeEffectsSql = withDeadlines(
+  `inbox.take_effects_spread_in(${parameters}, inbox.slot_of($12::text, $13::text::uuid))`,
+);
 const topUpEffectsSql = withDeadlines(
   `inbox.take_effects_spread_more(${parameters}, ${topUpParameters}, $18::boolean)`,
 );
@@ -158,11 +165,12 @@ export async function take(store: StoreCore, queue: string, request: TakeRequest
     request.maxOfSlot ?? maxMessages,
     request.oldestFirst === true,
   ];
+  const only = [request.only?.key, request.only?.digest];
   const [sql, more] = !queue.startsWith(">")
-    ? [takeSql, [...topUpValues(topUp), sourcesParameter(served)]]
+    ? [takeSql, [...topUpValues(topUp), sourcesParameter(served), ...only]]
     : topUp.slots.length > 0
       ? [topUpEffectsSql, [...topUpValues(topUp), topUp.isInTurn]]
-      : [takeEffectsSql, []];
+      : [takeEffectsSql, only];
   const rows = await queryCommitted<TakenRow>(store, sql, [...values, ...more]);
   // An empty row only says that there is more to look through.
   const taken = rows.filter(({ position }) => position !== undefined);

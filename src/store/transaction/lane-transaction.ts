@@ -5,7 +5,7 @@ import type { DriverConnection } from "../drivers/driver.ts";
 import { sessionColumn } from "../drivers/server-activity.ts";
 import { bundleStatement } from "../effects/bundle.ts";
 import type { AskedEffect, NewEffect } from "../effects/effect.ts";
-import { noteRequests } from "../effects/requests.ts";
+import { noteCommitted, noteRequests } from "../effects/requests.ts";
 import { conflictIn, sendStatement } from "../effects/send.ts";
 import { inSchema } from "../in-schema.ts";
 import {
@@ -168,6 +168,8 @@ export interface LaneTransaction {
    * (unknown), or the server's own error (nothing is committed).
    */
   commit(): Promise<void>;
+  /** The effects that the relays of this process hear of after the commit. */
+  readonly requested: readonly NewEffect[];
   /** Never rejects. `reason`: the error that made it necessary. After some errors the connection is closed. */
   rollback(reason?: unknown): Promise<void>;
 }
@@ -267,10 +269,12 @@ export function laneTransaction(
   const sendBehind = <Row>(statement: Statement): Promise<QueryResult<Row>> =>
     sendInRole(connection, statement, { role });
 
-  /** The same for a statement that stores effects. */
-  function request(statement: Statement, effects: readonly AskedEffect[]): Promise<QueryResult> {
+  const requested: NewEffect[] = [];
+
+  /** The same for a statement that stores effects. `bundled`: those that a relay must first unpack. */
+  function request(statement: Statement, bundled: readonly AskedEffect[] = []): Promise<QueryResult> {
     const answer = sendInRole<Record<string, unknown>>(connection, statement, { role, isBareSelect: true });
-    answer.then(() => noteRequests(schema, effects), ignore);
+    answer.then(() => noteRequests(schema, bundled), ignore);
     return answer;
   }
 
@@ -302,7 +306,10 @@ export function laneTransaction(
         cause: error,
       });
     }
-    if (command === "COMMIT") return connection.release();
+    if (command === "COMMIT") {
+      connection.release();
+      return noteCommitted(schema, requested);
+    }
     if (command === "ROLLBACK") {
       connection.release();
       throw new InboxError(
@@ -422,7 +429,8 @@ export function laneTransaction(
     },
     async sendEffects(effects) {
       const statement = await sendStatement(store, undefined, effects, true);
-      const conflict = request(statement, effects).then(
+      for (const one of effects) requested.push(one);
+      const conflict = request(statement).then(
         () => undefined,
         (error: unknown) => {
           const digest = conflictIn(error);
@@ -459,6 +467,7 @@ export function laneTransaction(
     },
     onLost: (listener) => connection.onLost(listener),
     commit,
+    requested,
     rollback,
   };
 }

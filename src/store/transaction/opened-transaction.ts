@@ -4,6 +4,7 @@ import type { Orm } from "../../orm/orm.ts";
 import { query, type StoreCore } from "../connection.ts";
 import { endTransaction } from "../drivers/server-activity.ts";
 import { fromOrm } from "../drivers/user-transaction.ts";
+import { noteCommitted } from "../effects/requests.ts";
 import type { ConsumerName } from "../store.ts";
 import { laneTransaction, type BeginOptions, type LaneTransaction } from "./lane-transaction.ts";
 import { connectionIn, isFromServer } from "./orm-connection.ts";
@@ -122,6 +123,7 @@ export async function openedTransaction(
       // The server only answers COMMIT with ROLLBACK after a statement has failed.
       if (heard === undefined && (failure !== undefined || orm.untroubled?.(db) !== true))
         await askIfCommitted(failure);
+      noteCommitted(store.schema, tx.requested);
       if (failure !== undefined) supervisor?.failedAfterCommit(failure);
     },
     async rollback() {

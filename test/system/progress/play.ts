@@ -76,7 +76,7 @@ export async function play(stage: Stage, scenario: Scenario): Promise<Played> {
   const statementsOfStart = statementsSoFar();
   let isActing = true;
   void Promise.all([
-    runApplication({ books, consumer, pool }),
+    runApplication({ books, consumer, pool, replicas }),
     scenario.trouble && replicas[0]!.suffer(scenario.trouble),
   ])
     .catch(fail)

@@ -50,6 +50,8 @@ export interface Scenario extends Plot {
   readonly trouble: Trouble | undefined;
   /** Whether the replicas call `runDue` in place of `start`. */
   readonly isScheduled: boolean;
+  /** Whether the replicas hear of single jobs from their commits: a handler requests each effect, and a replica accepts each message. */
+  readonly hearsCommits: boolean;
 }
 
 /** The slot of each key that a story may use. */

@@ -188,5 +188,6 @@ export function scenarioOf(seed: number, replicas: number, slots: Slots): Scenar
   const kind = chance.chance(0.2) ? chance.pick(["cut", "restart"] as const) : undefined;
   const trouble = kind && { kind, atMs: chance.whole(0, 3_000), forMs: chance.pick([10, 500, 2_000]) };
   const isScheduled = trouble === undefined && chance.chance(0.1);
-  return { ...plot, seed, story, part, replicas, jobs, trouble, isScheduled };
+  const hearsCommits = chance.chance(0.5);
+  return { ...plot, seed, story, part, replicas, jobs, trouble, isScheduled, hearsCommits };
 }

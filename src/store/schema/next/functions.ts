@@ -54,6 +54,7 @@ language plpgsql
 set jit = off
 set enable_seqscan = off
 set enable_bitmapscan = off
+set plan_cache_mode = auto
 as $$
 declare
   looked_at constant timestamptz := clock_timestamp();
@@ -80,6 +81,128 @@ end
 $$;
 
 comment on function inbox.finish_cancellations is 'In a slot that the caller has locked: withdraws effects that were cancelled while in hand, unless they are still there, and lets the keys of cancelled effects go on.';
+
+create or replace function inbox.settle(
+  queue_name text, done_slots smallint[], done_tokens bigint[], slots smallint[], tokens bigint[], positions bigint[],
+  states text[], holds bool[], delays bigint[], counts bool[], outcomes text[], codes text[], errors text[], statuses int[],
+  results text[], took int[], groups text[], shapes text[]
+)
+returns text
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  -- With "= any", the planner may read all slots of the queue, and under an old snapshot all their versions.
+  low constant smallint := (select min(n) from unnest(slots || done_slots) as n);
+  high constant smallint := (select max(n) from unnest(slots || done_slots) as n);
+  valid_slots smallint[];
+  valid_tokens bigint[];
+  alive_at timestamptz;
+  renewed bigint[];
+  settled bigint[];
+  removed_position bigint;
+  failed_at timestamptz;
+  due timestamptz[];
+  failed record;
+begin
+  -- By the token as well: one relay may report outcomes of a lease that it lost and of the one it has now.
+  select array_agg(l.slot), array_agg(l.lease_token) into valid_slots, valid_tokens
+    from (select s.slot, s.lease_token from inbox.slot s
+           where s.queue = queue_name and s.slot between low and high
+             and (s.slot, s.lease_token) in (select * from unnest(slots || done_slots, tokens || done_tokens))
+           order by s.slot
+             for no key update) l;
+  if 'expired' = any (outcomes) then
+    -- A renewal has extended the lifetime since the relay took the effect. That verdict is void, and the effect is taken again.
+    perform from inbox.waiting w where w.position = any (positions) order by w.position for no key update;
+    alive_at := clock_timestamp() + interval '1 second';
+    renewed := array(select w.position from inbox.waiting w where w.position = any (positions) and w.expires_at > alive_at);
+    tokens := array(select case when (v.outcome = 'expired' and v.position = any (renewed)) is not true then v.token end
+                      from unnest(tokens, positions, outcomes) with ordinality as v (token, position, outcome, n) order by v.n);
+  end if;
+  if cardinality(positions) > 0 then
+    if inbox.keeps_effects(queue_name) then
+      perform inbox.keep_effects(array_agg(v.position), array_agg(v.outcome), null, false)
+         from unnest(slots, tokens, positions, states, outcomes) as v (slot, token, position, state, outcome)
+        where v.state is null and v.token = valid_tokens[array_position(valid_slots, v.slot)];
+    end if;
+    for removed_position in
+      with verdicts as materialized (
+        select distinct on (v.position) v.*
+          from unnest(slots, tokens, positions, states, outcomes, codes, errors, statuses, results, took)
+            as v (slot, token, position, state, outcome, code, error, status, result, took_ms)
+         where v.state is null and v.token = valid_tokens[array_position(valid_slots, v.slot)]
+      ), removed as (
+        delete from inbox.waiting w
+         where w.queue = queue_name and w.position = any (array(select v.position from verdicts v))
+        returning w.position, w.digest, w.tenant, w.producer, w.message_id
+      )
+      insert into inbox.attempt
+        (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms)
+      select r.position, r.digest, queue_name, v.outcome, r.tenant, r.producer, r.message_id, v.code, v.error, v.status,
+             v.result, v.took_ms
+        -- An inner join in effect. But a full join is never a nested loop, which would compare each row with each verdict.
+        from removed r full join verdicts v on v.position = r.position
+       where num_nulls(r.position, v.position) = 0
+      returning position
+    loop
+      settled := array_append(settled, removed_position);
+    end loop;
+    if coalesce(cardinality(settled), 0) < cardinality(positions) then
+      -- The others are scheduled or quarantined, and their keys are parked. Without an outcome there was no attempt.
+      failed_at := clock_timestamp();
+      due := array(select case when d.state = 'scheduled' then failed_at + d.delay * interval '1 millisecond' end
+                     from unnest(states, delays) with ordinality as d (state, delay, n) order by d.n);
+      with kept as (
+        update inbox.waiting w
+           set state = v.state, due_at = v.due_at, holds_key = v.holds and w.message_key is not null,
+               put_off_until = case when v.outcome is null then v.due_at end,
+               attempts = w.attempts + (v.outcome is not null and v.counts)::int,
+               deferrals = case when v.outcome is null then w.deferrals when v.counts then 0 else w.deferrals + 1 end,
+               last_failed_at = case when v.outcome is null then w.last_failed_at else failed_at end,
+               last_code = case when v.outcome is null then w.last_code else v.code end,
+               last_error = case when v.outcome is null then w.last_error else v.error end
+          from unnest(slots, tokens, positions, states, due, holds, counts, outcomes, codes, errors) with ordinality
+            as v (slot, token, position, state, due_at, holds, counts, outcome, code, error, n)
+          join unnest(valid_slots, valid_tokens) as held (slot, token) on held.slot = v.slot and held.token = v.token
+         where v.state is not null and w.position = any (array[v.position]) and w.queue = queue_name
+           and w.state in ('ready', 'scheduled')
+        returning w.position, w.state, v.n
+      )
+      select array_agg(k.position) as positions, array_agg(k.n) as verdicts,
+             array_agg(k.position) filter (where k.state = 'quarantined') as quarantined,
+             array_agg(groups[k.n]) filter (where k.state = 'quarantined') as groups,
+             array_agg(shapes[k.n]) filter (where k.state = 'quarantined') as shapes
+        into failed from kept k;
+      insert into inbox.attempt
+        (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms)
+      select w.position, w.digest, queue_name, v.outcome, w.tenant, w.producer, w.message_id, v.code, v.error, v.status,
+             v.result, v.took_ms
+        from unnest(positions, outcomes, codes, errors, statuses, results, took) with ordinality
+          as v (position, outcome, code, error, status, result, took_ms, n)
+       cross join lateral (select w.* from inbox.waiting w where w.position = v.position offset 0) w
+       where v.n = any (failed.verdicts) and v.outcome is not null;
+      if failed.quarantined is not null then
+        perform inbox.quarantine_effects(failed.quarantined, failed.groups, failed.shapes);
+      end if;
+      perform inbox.park_keys(failed.positions);
+      settled := settled || failed.positions;
+    end if;
+  end if;
+  if cardinality(done_slots) > 0 then
+    update inbox.slot s set leased_until = null, worker_id = null, taken_to = null
+      from unnest(done_slots, done_tokens) as d (slot, token)
+     where s.queue = queue_name and s.slot between low and high and s.slot = d.slot and s.lease_token = d.token;
+  end if;
+  if coalesce(cardinality(settled), 0) = cardinality(positions) then
+    return null;
+  end if;
+  return (select json_agg(p.position::text) from unnest(positions) as p (position)
+           where settled is null or p.position <> all (settled));
+end
+$$;
 
 create or replace function inbox.slots_of_others(queue_name text, passed text[])
 returns smallint[]
@@ -113,6 +236,74 @@ end
 $$;
 
 comment on function inbox.slots_of_others is 'The slots in which a tenant that is not passed over has an effect that is ready or due. Without this, a take would lock and search all 64 slots for as long as one tenant has a backlog.';
+
+create or replace function inbox.unpack(queue_name text, most int)
+returns int
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+set plan_cache_mode = auto
+as $$
+declare
+  bundle record;
+  digests uuid[];
+  added uuid[];
+  conflicts uuid[];
+  in_conflict bigint[];
+  unpacked integer := 0;
+begin
+  while unpacked < most loop
+    -- Two relays may unpack at once. Nothing behind a bundle that is still there is handed out: see look.
+    delete from inbox.effect_bundle b
+     where b.queue = queue_name
+       and b.position = (select f.position from inbox.effect_bundle f
+                          where f.queue = queue_name order by f.position limit 1 for update skip locked)
+    returning b.* into bundle;
+    exit when not found;
+    unpacked := unpacked + bundle.size;
+    digests := array(
+      select inbox.digest_of(queue_name, e.tenant, e.producer, e.id)
+        from unnest(bundle.tenants::text[], bundle.producers::text[], bundle.ids::text[])
+             with ordinality as e (tenant, producer, id, n)
+       order by e.n);
+    with new as (
+      insert into inbox.effect as f (digest, position, requested_at, fingerprint)
+      select e.digest, bundle.position + e.n - 1, bundle.requested_at, coalesce(substr(sha256(decode(e.payload, 'base64')), 1, 16), '')
+        from unnest(digests, bundle.payloads::text[]) with ordinality as e (digest, payload, n)
+       order by e.digest
+      on conflict (digest) do nothing
+      returning f.digest
+    )
+    select array_agg(new.digest) into added from new;
+    conflicts := null;
+    if cardinality(added) is distinct from bundle.size then
+      -- Someone wrote such an id by hand. The same payload is the same effect, another one is not.
+      conflicts := array(
+        select e.digest from unnest(digests, bundle.payloads::text[]) as e (digest, payload)
+         cross join lateral (select f.fingerprint from inbox.effect f where f.digest = e.digest offset 0) f
+         where f.fingerprint <> coalesce(substr(sha256(decode(e.payload, 'base64')), 1, 16), ''));
+    end if;
+    insert into inbox.waiting
+      (position, stored_at, digest, queue, slot, tenant, producer, message_id, message_key, message_type, message_time,
+       headers, payload)
+    select bundle.position + e.n - 1, bundle.requested_at, e.digest, queue_name, inbox.slot_of(e.key, e.digest), e.tenant,
+           e.producer, e.id, e.key, e.type, coalesce(e.time, inbox.iso_time(bundle.requested_at)), e.headers,
+           decode(e.payload, 'base64')
+      from unnest(digests, bundle.tenants::text[], bundle.producers::text[], bundle.ids::text[], bundle.keys::text[],
+                  bundle.types::text[], bundle.times::text[], bundle.headers::text[], bundle.payloads::text[])
+             with ordinality as e (digest, tenant, producer, id, key, type, time, headers, payload, n)
+     where cardinality(added) = bundle.size or e.digest = any (added) or e.digest = any (conflicts);
+    if cardinality(conflicts) > 0 then
+      in_conflict := array(
+        select w.position from inbox.waiting w
+         where w.position between bundle.position and bundle.position + bundle.size - 1 and w.digest = any (conflicts));
+      perform inbox.quarantine_conflicts(in_conflict);
+    end if;
+  end loop;
+  return unpacked;
+end
+$$;
 
 create or replace function inbox.line_of(tenant text, message_key text, at_position bigint) returns bigint
 language sql immutable parallel safe
@@ -308,6 +499,7 @@ set enable_sort = off
 set jit = off
 set enable_seqscan = off
 set enable_bitmapscan = off
+set plan_cache_mode = force_generic_plan
 as $$
 declare
   looked_at timestamptz := clock_timestamp();
@@ -517,6 +709,8 @@ begin
     if blocked is null then
       return;
     end if;
+    -- Citus has no generic plan for an insert that selects. The setting ends with this function.
+    perform pg_catalog.set_config('plan_cache_mode', 'auto', true);
     -- Rows that a worker with an earlier lease still has in its transaction are left out, not waited for.
     with free as (
       select b.position from inbox.waiting b where b.position = any (blocked) for update skip locked
@@ -583,7 +777,7 @@ comment on function inbox.ask_for_slots is 'Marks the slots that another worker 
 create or replace function inbox.take_spread_more(
   queue_name text, worker uuid, lease_ms int, most_slots int, most_rows int, most_bytes bigint, done_slots smallint[],
   done_tokens bigint[], sources text[], slot_rows int, oldest_first bool, own_slots smallint[], own_tokens bigint[],
-  take_number bigint, hand bigint[], busy_slots smallint[], busy_keys text[], served text[]
+  take_number bigint, hand bigint[], busy_slots smallint[], busy_keys text[], served text[], only_slot smallint
 )
 returns table (
   slot smallint, token text, suspect bool, expired bool, waited_ms float8, "position" text, digest text, attempts int,
@@ -595,6 +789,7 @@ set lock_timeout = 1000
 set jit = off
 set enable_seqscan = off
 set enable_bitmapscan = off
+set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 declare
@@ -604,6 +799,11 @@ declare
   -- Whoever has a position up to here has a lower number than this transaction gets. If it has one already, the marks stay.
   arrived constant bigint := case when pg_catalog.pg_current_xact_id_if_assigned() is null
                                   then coalesce(pg_catalog.pg_sequence_last_value('inbox.position'::regclass), 0) else 0 end;
+  -- Ranges, because with "= any" the planner may read all slots, and under an old snapshot all their versions.
+  low constant smallint := coalesce(only_slot, 0);
+  high constant smallint := coalesce(only_slot, 63);
+  done_low smallint;
+  done_high smallint;
   bundle bigint;
   settled boolean;
   cancelled_in smallint[];
@@ -624,16 +824,19 @@ declare
   full_hand boolean := false;
   unfinished boolean := false;
 begin
-  perform inbox.follow_clock(queue_name, lease_ms);
+  if most_rows > 0 and only_slot is null then
+    perform inbox.follow_clock(queue_name, lease_ms);
+  end if;
   if cardinality(done_slots) > 0 then
+    select min(n), max(n) into done_low, done_high from unnest(done_slots) as n;
     perform from inbox.slot s
-      where s.queue = queue_name and s.slot = any (done_slots) order by s.slot for no key update;
+      where s.queue = queue_name and s.slot between done_low and done_high and s.slot = any (done_slots) order by s.slot for no key update;
     kept_until := clock_timestamp() + interval '1 second';
     update inbox.slot s
        set leased_until = null, worker_id = null, taken_to = null, wanted_until = kept_until,
            wanted_for = case when not s.wanted_for <@ served then array(select unnest(s.wanted_for) except select unnest(served)) end
       from unnest(done_slots, done_tokens) as d (slot, token)
-     where s.queue = queue_name and s.slot = d.slot and s.lease_token = d.token;
+     where s.queue = queue_name and s.slot between done_low and done_high and s.slot = d.slot and s.lease_token = d.token;
   end if;
   if most_rows < 1 then
     return;
@@ -653,7 +856,9 @@ begin
         from (select s.*, coalesce(s.whole_at < started - interval '1 minute', false) as whole,
                      inbox.marks_can_move(queue_name, s.next_at, s.next_xmax, s.taken_at, started, oldest) as idle
                 from inbox.slot s
-               where s.queue = queue_name
+               where s.queue = queue_name and s.slot between low and high
+                 -- If the clock went back, the slot is left to a take of all slots, which follows the clock first.
+                 and (only_slot is not null and greatest(s.taken_at, s.next_at, s.whole_at) >= started + interval '1 second') is not true
                  and case when s.leased_until >= started
                           then pass = 1 and s.lease_token = own_tokens[array_position(own_slots, s.slot)]
                                and (coalesce(s.wanted_for <@ served, true) or s.wanted_after && hand)
@@ -826,7 +1031,7 @@ begin
     exit when not is_destination or full_hand or slots_taken >= most_slots or rows_left <= most_rows / 2;
     exit when inbox.unpack(queue_name, greatest(most_rows * 4, 4096)) = 0;
   end loop;
-  if not is_destination and sources is not null and rows_left > 0 and slots_taken < most_slots then
+  if not is_destination and only_slot is null and sources is not null and rows_left > 0 and slots_taken < most_slots then
     perform inbox.ask_for_slots(queue_name, sources, own_slots, started);
   end if;
   if unfinished then
@@ -836,7 +1041,7 @@ begin
 end
 $$;
 
-comment on function inbox.take_spread_more is 'Gives slots back, leases free ones that have work of these sources or of any (null), and returns what can be handled in them, in order within each slot, and at most slot_rows of each. The slots take turns, or with oldest_first, the slot with the oldest ready message comes first. A row of nulls: there is more to look through. It also tops up the slots that the worker leases and names as its own, with rows of lines that are not busy. hand: all its rows in these slots. busy_keys: tenant, chr(1) and key of each busy line, in busy_slots. served: the sources of all routes that share these leases. With null, the worker never gives way to the process of another route.';
+comment on function inbox.take_spread_more is 'Gives slots back, leases free ones that have work of these sources or of any (null), and returns what can be handled in them, in order within each slot, and at most slot_rows of each. The slots take turns, or with oldest_first, the slot with the oldest ready message comes first. A row of nulls: there is more to look through. It also tops up the slots that the worker leases and names as its own, with rows of lines that are not busy. hand: all its rows in these slots. busy_keys: tenant, chr(1) and key of each busy line, in busy_slots. served: the sources of all routes that share these leases. With null, the worker never gives way to the process of another route. only_slot: it searches no other slot. Null: all.';
 
 create or replace function inbox.take_spread(
   queue_name text, worker uuid, lease_ms int, most_slots int, most_rows int, most_bytes bigint, done_slots smallint[],
@@ -853,15 +1058,15 @@ as $$
 begin
   return query
     select * from inbox.take_spread_more(queue_name, worker, lease_ms, most_slots, most_rows, most_bytes, done_slots, done_tokens, sources,
-                                         slot_rows, oldest_first, '{}', '{}', 0, '{}', '{}', '{}', null);
+                                         slot_rows, oldest_first, '{}', '{}', 0, '{}', '{}', '{}', null, null);
 end
 $$;
 
 comment on function inbox.take_spread is 'As take_spread_more, without top-ups.';
 
-create or replace function inbox.take_effects_spread(
+create or replace function inbox.take_effects_spread_in(
   queue_name text, worker uuid, lease_ms int, most_slots int, most_rows int, most_bytes bigint, done_slots smallint[],
-  done_tokens bigint[], passed text[], slot_rows int, oldest_first bool
+  done_tokens bigint[], passed text[], slot_rows int, oldest_first bool, only_slot smallint
 )
 returns table (
   slot smallint, token text, suspect bool, expired bool, waited_ms float8, "position" text, digest text, attempts int,
@@ -885,8 +1090,9 @@ declare
   -- As in take_spread.
   arrived constant bigint := case when pg_catalog.pg_current_xact_id_if_assigned() is null
                                   then coalesce(pg_catalog.pg_sequence_last_value('inbox.position'::regclass), 0) else 0 end;
+  low constant smallint := coalesce(only_slot, 0);
+  high constant smallint := coalesce(only_slot, 63);
   seen record;
-  has_unpacked boolean;
   locked bigint;
   lease bigint;
   lease_end timestamptz;
@@ -909,7 +1115,7 @@ begin
                inbox.marks_can_move(queue_name, s.next_at, s.next_xmax, s.taken_at, started, oldest) as idle,
                s.suspect_to is not null or s.taken_to is not null as has_suspects,
                s.leased_until < started or greatest(s.taken_at, s.next_at, s.whole_at) >= too_late as is_broken
-          from inbox.slot s where s.queue = queue_name
+          from inbox.slot s where s.queue = queue_name and s.slot between low and high
       ), free as materialized (
         select s.slot, s.version, s.whole, s.settled, s.idle, s.has_suspects,
                case when s.whole then 0 else s.ready_from end as ready_from,
@@ -979,11 +1185,7 @@ begin
       exit at_once when seen.needs_care;
       -- As in take_spread, bundles are unpacked when little is left, and thousands of effects at once.
       exit when pass = 2 or seen.bundle is null or seen.size > most_rows / 2;
-      -- A function inherits this setting, and Citus has no generic plan for an insert that selects.
-      perform pg_catalog.set_config('plan_cache_mode', 'auto', true);
-      has_unpacked := inbox.unpack(queue_name, greatest(most_rows * 4, 4096)) > 0;
-      perform pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true);
-      exit when not has_unpacked;
+      exit when inbox.unpack(queue_name, greatest(most_rows * 4, 4096)) = 0;
     end loop;
     if seen.slots is null then
       return;
@@ -992,7 +1194,7 @@ begin
     -- Leasing a slot or lowering its marks writes its row. So if xmin is the same, the slot is still as this query saw it.
     select count(*) into locked
       from (select from inbox.slot s
-             where s.queue = queue_name and s.xmin = (seen.versions)[array_position(seen.slots, s.slot)]
+             where s.queue = queue_name and s.slot between low and high and s.xmin = (seen.versions)[array_position(seen.slots, s.slot)]
                for no key update skip locked) l;
     exit at_once when locked < cardinality(seen.slots);
 
@@ -1044,16 +1246,39 @@ begin
       from (select u.slot, u.whole, u.settled, u.hand::bigint[]
               from unnest(seen.slots, seen.wholes, seen.settleds, seen.hands) as u (slot, whole, settled, hand)
             offset 0) v
-     where s.queue = queue_name and s.slot = v.slot;
+     where s.queue = queue_name and s.slot between low and high and s.slot = v.slot;
     return;
   end;
-  perform pg_catalog.set_config('plan_cache_mode', 'auto', true);
   return query
     select t.*, true
       from inbox.take_spread(queue_name, worker, lease_ms, most_slots, most_rows, most_bytes, done_slots, done_tokens, passed,
                              slot_rows, oldest_first) t;
 end
 $$;
+
+comment on function inbox.take_effects_spread_in is 'As take_spread, for a destination. Takes the ready effects of all slots with four statements. Calls take_spread if it meets anything else: a retry or delay that is due, a held key, a cancellation, a lease that ran out, or another relay. only_slot: the four statements read no other slot. Null: all. may_have_deadline: if false, deadlines has no row for the effect.';
+
+create or replace function inbox.take_effects_spread(
+  queue_name text, worker uuid, lease_ms int, most_slots int, most_rows int, most_bytes bigint, done_slots smallint[],
+  done_tokens bigint[], passed text[], slot_rows int, oldest_first bool
+)
+returns table (
+  slot smallint, token text, suspect bool, expired bool, waited_ms float8, "position" text, digest text, attempts int,
+  deferrals int, tenant text, producer text, message_id text, message_key text, message_type text, message_time text,
+  headers text, payload_hex text, payload_key_id text, fingerprint text, fingerprint_mode text, source text, last_code text,
+  may_have_deadline bool
+)
+language plpgsql
+set jit = off
+as $$
+begin
+  return query
+    select * from inbox.take_effects_spread_in(queue_name, worker, lease_ms, most_slots, most_rows, most_bytes, done_slots, done_tokens,
+                                               passed, slot_rows, oldest_first, null);
+end
+$$;
+
+comment on function inbox.take_effects_spread is 'As take_effects_spread_in, in all slots.';
 
 create or replace function inbox.take_effects_spread_more(
   queue_name text, worker uuid, lease_ms int, most_slots int, most_rows int, most_bytes bigint, done_slots smallint[],
@@ -1082,7 +1307,7 @@ begin
     select t.*, true
       from inbox.take_spread_more(queue_name, worker, lease_ms, case when in_turn then most_slots else 0 end, most_rows - handed, most_bytes,
                                   done_slots, done_tokens, passed, slot_rows, oldest_first, own_slots, own_tokens, take_number, hand,
-                                  busy_slots, busy_keys, null) t;
+                                  busy_slots, busy_keys, null, null) t;
 end
 $$;
 
@@ -1266,6 +1491,46 @@ begin
 end
 $$;
 
+create or replace function inbox.hold(
+  queue_name text, lock_timeout_ms int, positions bigint[], slots smallint[], tokens bigint[]
+)
+returns text
+language plpgsql
+set lock_timeout = 0
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  started timestamptz := clock_timestamp();
+  held bigint[];
+begin
+  perform pg_catalog.set_config('lock_timeout', lock_timeout_ms::text, true);
+  -- "For key share" lets the lease be renewed meanwhile. The rows are waited for and never skipped: an earlier owner may
+  -- hold one, and later messages must not overtake it.
+  with valid as materialized (
+    select s.slot, s.lease_token from inbox.slot s
+     where s.queue = queue_name and s.leased_until > started
+       and s.slot between (select min(n) from unnest(slots) as n) and (select max(n) from unnest(slots) as n)
+       and (s.slot, s.lease_token) in (select * from unnest(slots, tokens))
+       for key share
+  ), locked as materialized (
+    select w.position from inbox.waiting w
+     where w.position = any (array(select c.position from unnest(positions, slots, tokens) as c (position, slot, token)
+                                     join valid v on v.slot = c.slot and v.lease_token = c.token))
+       and w.state || '' in ('ready', 'scheduled')
+     order by w.position
+       for update of w
+  )
+  select array_agg(locked.position) into held from locked;
+  if cardinality(held) = cardinality(positions) then
+    return null;
+  end if;
+  return (select json_agg(c.position::text) from unnest(positions) as c (position)
+           where held is null or c.position <> all (held));
+end
+$$;
+
 create or replace function inbox.look_for(
   queue_name text, slot_number smallint, most int, from_position bigint, from_time timestamptz, sources text[],
   out positions bigint[], out first_ready bigint, out first_due timestamptz
@@ -1277,4 +1542,45 @@ as $$
 $$;
 
 comment on function inbox.look_for is 'As look_past, for a slot of which nothing is in hand.';
+
+create or replace function inbox.with_work(queue_names text[], from_marks bool)
+returns setof text
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+set plan_cache_mode = force_generic_plan
+as $$
+declare
+  looked_at timestamptz := clock_timestamp();
+  oldest xid8 := pg_snapshot_xmin(pg_current_snapshot());
+begin
+  return query
+    select q.name
+      from unnest(queue_names) as q (name)
+     where exists (select from inbox.effect_bundle b where b.queue = q.name offset 0)
+        or exists (select from inbox.cancellation c where c.queue = q.name offset 0)
+        or (not from_marks and exists (select from inbox.waiting w where w.queue = q.name and w.state = 'ready' offset 0))
+        or ((from_marks or exists (select from inbox.waiting w where w.queue = q.name and w.state = 'scheduled' offset 0)
+                        or exists (select from inbox.parked_key k where k.queue = q.name and k.due_at < 'infinity' offset 0))
+            and exists (
+              select from inbox.slot s
+               where s.queue = q.name
+                 and (exists (select from inbox.waiting w
+                               where w.queue = q.name and w.slot = s.slot and w.state = 'scheduled'
+                                 and w.due_at >= s.due_from and w.due_at <= looked_at)
+                   or exists (select from inbox.parked_key k
+                               where k.queue = q.name and k.slot = s.slot and k.due_at >= s.due_from
+                                 and k.due_at <= looked_at and k.due_at < 'infinity')
+                   or (from_marks
+                       and ((select true from inbox.waiting w
+                              where w.queue = q.name and w.state = 'ready' and (w.slot, w.position) >= (s.slot, s.ready_from)
+                                and w.slot <= s.slot
+                              order by w.slot, w.position limit 1)
+                         or inbox.marks_can_move(q.name, s.next_at, s.next_xmax, s.taken_at, looked_at, oldest)
+                         or s.whole_at < looked_at - interval '1 minute')))))
+        -- The clock went back, so nobody knows what is due.
+        or exists (select from inbox.slot s where s.queue = q.name and s.whole_at > looked_at);
+end
+$$;
 `)];

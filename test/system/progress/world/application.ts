@@ -2,22 +2,29 @@ import type pg from "pg";
 import type { Consumer } from "../../../../src/index.ts";
 import { groupBy } from "../../../../src/util/group-by.ts";
 import type { Books, Entry } from "../judge/books.ts";
+import { routesOf } from "../scenario.ts";
 import { sleep } from "./clock.ts";
+import type { Replica } from "./replica.ts";
 
 export interface Application {
   readonly books: Books;
   readonly consumer: Consumer;
   readonly pool: pg.Pool;
+  readonly replicas: readonly Replica[];
 }
+
+/** With `hearsCommits`, up to so many jobs of one time are stored one by one. */
+const mostSingle = 8;
 
 /** Stores and cancels the scenario's jobs at their times, one transaction after the other. */
 export async function runApplication(application: Application): Promise<void> {
   const { books } = application;
   const entries = [...books.entries.values()];
-  const stores = [...groupBy(entries, ({ job }) => job.atMs)].map(([atMs, group]) => ({
-    atMs,
-    run: () => store(application, group),
-  }));
+  const stores = [...groupBy(entries, ({ job }) => job.atMs)].flatMap(([atMs, group]) =>
+    books.scenario.hearsCommits && group.length <= mostSingle
+      ? group.map((entry) => ({ atMs, run: () => storeHeard(application, entry) }))
+      : [{ atMs, run: () => store(application, group) }],
+  );
   const cancels = entries.flatMap((entry) =>
     entry.job.cancelAtMs === undefined
       ? []
@@ -56,6 +63,25 @@ async function store({ books, consumer, pool }: Application, entries: readonly E
   }
   for (const entry of entries) entry.storedAt = books.time;
   books.note(`stored ${jobs.map(({ id }) => id).join(", ")}`);
+}
+
+/** Stores one job in a way that tells a replica of the commit. A replica in trouble could not store it. */
+async function storeHeard(application: Application, entry: Entry): Promise<void> {
+  const { books, consumer, replicas } = application;
+  const { scenario } = books;
+  const { id, tenant, key, delayMs, lifetimeMs, route = "orders" } = entry.job;
+  const able = replicas.filter(
+    ({ number }) =>
+      routesOf(scenario, number).includes(route) && (number > 0 || scenario.trouble === undefined),
+  );
+  const through = able[Number(id.slice(1)) % able.length]?.consumer ?? consumer;
+  entry.storingAt = books.time;
+  if (scenario.part === "relay") {
+    const json = { destination: "out", id, tenant, key, delayMs, lifetimeMs, json: {} };
+    await consumer.route("requests").process({ producer: "shop", id, json });
+  } else await through.route(route).accept({ producer: "shop", id, tenant, key, json: {} });
+  entry.storedAt = books.time;
+  books.note(`stored ${id}`);
 }
 
 async function cancel({ books, consumer, pool }: Application, entry: Entry): Promise<void> {

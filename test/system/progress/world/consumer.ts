@@ -1,5 +1,6 @@
 import type pg from "pg";
-import type { Consumer } from "../../../../src/index.ts";
+import type { HandlerEffect } from "../../../../src/inbox/handlers/handler-outbox.ts";
+import type { Consumer, MessageHandler } from "../../../../src/index.ts";
 import type { Destination } from "../../../../src/relay.ts";
 import { show, type Books, type Call } from "../judge/books.ts";
 import { judgeCall } from "../judge/calls.ts";
@@ -15,13 +16,20 @@ export interface ConsumerParts {
   readonly routes: readonly string[];
 }
 
+/** The application's route, whose handler requests the effect that its message describes. */
+const requests: { readonly handler: MessageHandler } = {
+  handler: (message, { outbox }) => void outbox.send(message.json() as HandlerEffect),
+};
+
 /** Declares the scenario's consumer: with its routes for the worker, or with the destination `out` for the relay. */
 export function consumerOf(parts: ConsumerParts): Consumer {
   const { product, books, pool, replica, routes } = parts;
   const note = (text: string): void => books.note(`replica ${replica} logs: ${text}`);
   const common = { name: "shop", pool, logger: { debug() {}, info() {}, warn: note, error: note } };
-  if (books.scenario.part === "relay")
-    return product.defineConsumer({ ...common, destinations: { out: { via: () => destinationOf(parts) } } });
+  if (books.scenario.part === "relay") {
+    const destinations = { out: { via: () => destinationOf(parts) } };
+    return product.defineConsumer({ ...common, destinations, ...(replica < 0 && { routes: { requests } }) });
+  }
   const handler = async (
     { id }: { id: string },
     { tx, signal }: { tx: unknown; signal: AbortSignal },

@@ -23,6 +23,8 @@ export class Replica implements Presence {
   readonly number: number;
   readonly link: Link;
   isStopping = false;
+  /** Its consumer since the last start. */
+  consumer: Consumer | undefined;
   readonly #parts: ReplicaParts;
   #stop: (() => Promise<void>) | undefined;
   #isRunning = false;
@@ -46,7 +48,7 @@ export class Replica implements Presence {
       url,
       books.scenario.part === "relay" ? 4 : books.scenario.calls * routes.length + 3,
     );
-    const consumer = consumerOf({ product, books, pool, replica: number, routes });
+    const consumer = (this.consumer = consumerOf({ product, books, pool, replica: number, routes }));
     const ending = new AbortController();
     const calling = books.scenario.isScheduled ? this.#callOnSchedule(consumer, ending.signal) : undefined;
     const service: Service | undefined = calling

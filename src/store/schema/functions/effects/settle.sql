@@ -12,6 +12,9 @@ set enable_seqscan = off
 set enable_bitmapscan = off
 as $$
 declare
+  -- With "= any", the planner may read all slots of the queue, and under an old snapshot all their versions.
+  low constant smallint := (select min(n) from unnest(slots || done_slots) as n);
+  high constant smallint := (select max(n) from unnest(slots || done_slots) as n);
   valid_slots smallint[];
   valid_tokens bigint[];
   alive_at timestamptz;
@@ -25,7 +28,7 @@ begin
   -- By the token as well: one relay may report outcomes of a lease that it lost and of the one it has now.
   select array_agg(l.slot), array_agg(l.lease_token) into valid_slots, valid_tokens
     from (select s.slot, s.lease_token from inbox.slot s
-           where s.queue = queue_name
+           where s.queue = queue_name and s.slot between low and high
              and (s.slot, s.lease_token) in (select * from unnest(slots || done_slots, tokens || done_tokens))
            order by s.slot
              for no key update) l;
@@ -109,7 +112,7 @@ begin
   if cardinality(done_slots) > 0 then
     update inbox.slot s set leased_until = null, worker_id = null, taken_to = null
       from unnest(done_slots, done_tokens) as d (slot, token)
-     where s.queue = queue_name and s.slot = d.slot and s.lease_token = d.token;
+     where s.queue = queue_name and s.slot between low and high and s.slot = d.slot and s.lease_token = d.token;
   end if;
   if coalesce(cardinality(settled), 0) = cardinality(positions) then
     return null;

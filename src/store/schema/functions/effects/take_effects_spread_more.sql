@@ -27,6 +27,6 @@ begin
     select t.*, true
       from inbox.take_spread_more(queue_name, worker, lease_ms, case when in_turn then most_slots else 0 end, most_rows - handed, most_bytes,
                                   done_slots, done_tokens, passed, slot_rows, oldest_first, own_slots, own_tokens, take_number, hand,
-                                  busy_slots, busy_keys, null) t;
+                                  busy_slots, busy_keys, null, null) t;
 end
 $$;

@@ -20,6 +20,7 @@ begin
   with valid as materialized (
     select s.slot, s.lease_token from inbox.slot s
      where s.queue = queue_name and s.leased_until > started
+       and s.slot between (select min(n) from unnest(slots) as n) and (select max(n) from unnest(slots) as n)
        and (s.slot, s.lease_token) in (select * from unnest(slots, tokens))
        for key share
   ), locked as materialized (

@@ -13,6 +13,7 @@ set enable_sort = off
 set jit = off
 set enable_seqscan = off
 set enable_bitmapscan = off
+set plan_cache_mode = force_generic_plan
 as $$
 declare
   looked_at timestamptz := clock_timestamp();
@@ -222,6 +223,8 @@ begin
     if blocked is null then
       return;
     end if;
+    -- Citus has no generic plan for an insert that selects. The setting ends with this function.
+    perform pg_catalog.set_config('plan_cache_mode', 'auto', true);
     -- Rows that a worker with an earlier lease still has in its transaction are left out, not waited for.
     with free as (
       select b.position from inbox.waiting b where b.position = any (blocked) for update skip locked

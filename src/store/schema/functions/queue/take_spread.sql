@@ -14,6 +14,6 @@ as $$
 begin
   return query
     select * from inbox.take_spread_more(queue_name, worker, lease_ms, most_slots, most_rows, most_bytes, done_slots, done_tokens, sources,
-                                         slot_rows, oldest_first, '{}', '{}', 0, '{}', '{}', '{}', null);
+                                         slot_rows, oldest_first, '{}', '{}', 0, '{}', '{}', '{}', null, null);
 end
 $$;

@@ -4,11 +4,11 @@
 --
 -- It also tops up the slots that the worker leases and names as its own, with rows of lines that are not busy. hand: all its rows in
 -- these slots. busy_keys: tenant, chr(1) and key of each busy line, in busy_slots. served: the sources of all routes that share these
--- leases. With null, the worker never gives way to the process of another route.
+-- leases. With null, the worker never gives way to the process of another route. only_slot: it searches no other slot. Null: all.
 create or replace function inbox.take_spread_more(
   queue_name text, worker uuid, lease_ms int, most_slots int, most_rows int, most_bytes bigint, done_slots smallint[],
   done_tokens bigint[], sources text[], slot_rows int, oldest_first bool, own_slots smallint[], own_tokens bigint[],
-  take_number bigint, hand bigint[], busy_slots smallint[], busy_keys text[], served text[]
+  take_number bigint, hand bigint[], busy_slots smallint[], busy_keys text[], served text[], only_slot smallint
 )
 returns table (
   slot smallint, token text, suspect bool, expired bool, waited_ms float8, "position" text, digest text, attempts int,
@@ -20,6 +20,7 @@ set lock_timeout = 1000
 set jit = off
 set enable_seqscan = off
 set enable_bitmapscan = off
+set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column
 declare
@@ -29,6 +30,11 @@ declare
   -- Whoever has a position up to here has a lower number than this transaction gets. If it has one already, the marks stay.
   arrived constant bigint := case when pg_catalog.pg_current_xact_id_if_assigned() is null
                                   then coalesce(pg_catalog.pg_sequence_last_value('inbox.position'::regclass), 0) else 0 end;
+  -- Ranges, because with "= any" the planner may read all slots, and under an old snapshot all their versions.
+  low constant smallint := coalesce(only_slot, 0);
+  high constant smallint := coalesce(only_slot, 63);
+  done_low smallint;
+  done_high smallint;
   bundle bigint;
   settled boolean;
   cancelled_in smallint[];
@@ -49,16 +55,19 @@ declare
   full_hand boolean := false;
   unfinished boolean := false;
 begin
-  perform inbox.follow_clock(queue_name, lease_ms);
+  if most_rows > 0 and only_slot is null then
+    perform inbox.follow_clock(queue_name, lease_ms);
+  end if;
   if cardinality(done_slots) > 0 then
+    select min(n), max(n) into done_low, done_high from unnest(done_slots) as n;
     perform from inbox.slot s
-      where s.queue = queue_name and s.slot = any (done_slots) order by s.slot for no key update;
+      where s.queue = queue_name and s.slot between done_low and done_high and s.slot = any (done_slots) order by s.slot for no key update;
     kept_until := clock_timestamp() + interval '1 second';
     update inbox.slot s
        set leased_until = null, worker_id = null, taken_to = null, wanted_until = kept_until,
            wanted_for = case when not s.wanted_for <@ served then array(select unnest(s.wanted_for) except select unnest(served)) end
       from unnest(done_slots, done_tokens) as d (slot, token)
-     where s.queue = queue_name and s.slot = d.slot and s.lease_token = d.token;
+     where s.queue = queue_name and s.slot between done_low and done_high and s.slot = d.slot and s.lease_token = d.token;
   end if;
   if most_rows < 1 then
     return;
@@ -78,7 +87,9 @@ begin
         from (select s.*, coalesce(s.whole_at < started - interval '1 minute', false) as whole,
                      inbox.marks_can_move(queue_name, s.next_at, s.next_xmax, s.taken_at, started, oldest) as idle
                 from inbox.slot s
-               where s.queue = queue_name
+               where s.queue = queue_name and s.slot between low and high
+                 -- If the clock went back, the slot is left to a take of all slots, which follows the clock first.
+                 and (only_slot is not null and greatest(s.taken_at, s.next_at, s.whole_at) >= started + interval '1 second') is not true
                  and case when s.leased_until >= started
                           then pass = 1 and s.lease_token = own_tokens[array_position(own_slots, s.slot)]
                                and (coalesce(s.wanted_for <@ served, true) or s.wanted_after && hand)
@@ -251,7 +262,7 @@ begin
     exit when not is_destination or full_hand or slots_taken >= most_slots or rows_left <= most_rows / 2;
     exit when inbox.unpack(queue_name, greatest(most_rows * 4, 4096)) = 0;
   end loop;
-  if not is_destination and sources is not null and rows_left > 0 and slots_taken < most_slots then
+  if not is_destination and only_slot is null and sources is not null and rows_left > 0 and slots_taken < most_slots then
     perform inbox.ask_for_slots(queue_name, sources, own_slots, started);
   end if;
   if unfinished then

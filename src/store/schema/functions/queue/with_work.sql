@@ -6,6 +6,7 @@ language plpgsql
 set jit = off
 set enable_seqscan = off
 set enable_bitmapscan = off
+set plan_cache_mode = force_generic_plan
 as $$
 declare
   looked_at timestamptz := clock_timestamp();

@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import pg from "pg";
+import { defineConsumer, sent } from "../../src/index.ts";
+import { message, quietly, shop } from "../consumer/support.ts";
+import { until } from "../support/wait.ts";
+
+/** Starts a service with two routes and a destination, and notes the statements that it sends. */
+async function startShop(t: TestContext, onMessage: (id: string) => Promise<unknown> | void = () => {}) {
+  const { url, options, closing, pool: direct } = await shop(t);
+  const statements: string[] = [];
+  class Client extends pg.Client {
+    override query(...given: unknown[]): never {
+      statements.push(
+        JSON.stringify(given[0], (_, value: unknown) => (value === this ? undefined : value)) ?? "",
+      );
+      return (super.query as (...all: unknown[]) => never)(...given);
+    }
+  }
+  const arrived: string[] = [];
+  const consumer = closing(
+    defineConsumer({
+      ...options,
+      pool: () => new pg.Pool({ connectionString: url, Client }),
+      routes: {
+        orders: {
+          async handler({ id, key }, { outbox }) {
+            await onMessage(id);
+            outbox.send({ destination: "receipts", id: `receipt-${id}`, key, json: {} });
+          },
+        },
+        refunds: { handler: ({ id }) => void arrived.push(id) },
+      },
+      destinations: { receipts: ({ id }) => (arrived.push(id), sent()) },
+    }),
+  );
+  await consumer.start(quietly);
+  const count = (word: string): number => statements.filter((text) => text.includes(word)).length;
+  const isAtRest = async () =>
+    (await direct.query("select from inbox.slot where leased_until is not null")).rowCount === 0;
+  // The searches of the start end before the second poll.
+  await until(() => count("hasUnread") >= 2);
+  statements.length = 0;
+  return { consumer, arrived, count, isAtRest, direct };
+}
+
+test("a stored message and its effect need no search and no notification", async (t) => {
+  const { consumer, arrived, count, isAtRest } = await startShop(t);
+  const messages = 40;
+  for (let n = 1; n <= messages; n++) {
+    await consumer.route("orders").accept(message(`m${n}`, `k${n}`));
+    await until(async () => arrived.length === n && (await isAtRest()));
+  }
+  // A poll that meets a message in hand starts a search, of up to four takes.
+  const [ofWorker, ofRelay] = [4 * count("generate_series(0, 63)"), count("with_work")];
+  assert.ok(count("take_spread_more") <= 2 * messages + ofWorker, `${count("take_spread_more")} takes`);
+  assert.ok(count("take_effects_spread") <= messages + ofRelay, `${count("take_effects_spread")} takes`);
+  assert.ok(count("pg_notify") <= ofWorker, `${count("pg_notify")} notifications`);
+});
+
+for (const route of ["orders", "refunds"] as const)
+  test(`a message for ${route} that is stored while its key is in hand follows in order`, async (t) => {
+    let release = (): void => {};
+    let hasBegun = false;
+    const { consumer, arrived } = await startShop(t, (id) =>
+      id === "first" ? new Promise<void>((resolve) => ((release = resolve), (hasBegun = true))) : undefined,
+    );
+    await consumer.route("orders").accept(message("first", "k"));
+    await until(() => hasBegun);
+    await consumer.route(route).accept(message("second", "k"));
+    assert.deepEqual(arrived, []);
+    release();
+    await until(() => arrived.length === 2);
+    if (route === "orders") assert.deepEqual(arrived, ["receipt-first", "receipt-second"]);
+  });
+
+test("a take of one slot leaves it alone if the clock went back, and the search follows the clock", async (t) => {
+  const { consumer, arrived, direct } = await startShop(t);
+  const ahead = "select from inbox.slot where queue = $1 and taken_at > now() + interval '1 minute'";
+  await direct.query("update inbox.slot set taken_at = now() + interval '1 hour' where queue not like '>%'");
+  await consumer.route("orders").accept(message("m", "k"));
+  await until(() => arrived.length === 1);
+  assert.equal((await direct.query(ahead, [consumer.name])).rowCount, 0);
+});
