@@ -46,16 +46,17 @@ async function startShop(t: TestContext, onMessage: (id: string) => Promise<unkn
 
 test("a stored message and its effect need no search and no notification", async (t) => {
   const { consumer, arrived, count, isAtRest } = await startShop(t);
-  const messages = 40;
+  const [messages, beganAt] = [40, performance.now()];
   for (let n = 1; n <= messages; n++) {
     await consumer.route("orders").accept(message(`m${n}`, `k${n}`));
     await until(async () => arrived.length === n && (await isAtRest()));
   }
-  // A poll that meets a message in hand starts a search, of up to four takes.
-  const [ofWorker, ofRelay] = [4 * count("generate_series(0, 63)"), count("with_work")];
-  assert.ok(count("take_spread_more") <= 2 * messages + ofWorker, `${count("take_spread_more")} takes`);
-  assert.ok(count("take_effects_spread") <= messages + ofRelay, `${count("take_effects_spread")} takes`);
-  assert.ok(count("pg_notify") <= ofWorker, `${count("pg_notify")} notifications`);
+  // A poll that meets a row before its take starts a search. There are two polls a second.
+  const polls = Math.ceil((performance.now() - beganAt) / 450) + 1;
+  const [takes, ofRelay, hints] = ["take_spread_more", "take_effects_spread", "pg_notify"].map(count);
+  assert.ok(takes! <= 2 * messages + 4 * polls, `${takes} takes in ${polls} polls`);
+  assert.ok(ofRelay! <= messages + 3 * polls, `${ofRelay} takes of the relay in ${polls} polls`);
+  assert.ok(hints! <= polls, `${hints} notifications in ${polls} polls`);
 });
 
 for (const route of ["orders", "refunds"] as const)

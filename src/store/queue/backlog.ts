@@ -15,13 +15,13 @@ export interface Backlog {
 /**
  * One probe of each index while nothing waits, and otherwise one for each slot: `effect_bundle_pkey`, `waiting_ready`,
  * `waiting_spared`, `waiting_scheduled`, `parked_key_due`, `attempt_awaited` and `slot_pkey`. If the clock went back, it is unknown what
- * is due. It calls no function, because each server process would compile it for each schema.
+ * is due. It calls no function, because each server process would compile it for each schema. `ofReady` is a further condition for a ready row `w`.
  */
-export const backlogSql = (queues: string): string => `
+export const backlogSql = (queues: string, ofReady = ""): string => `
 select q.name as queue,
        case when exists (select from inbox.effect_bundle b where b.queue = q.name offset 0)
               or exists (select from inbox.cancellation c where c.queue = q.name offset 0)
-              or (select true from inbox.waiting w where w.queue = q.name and w.state = 'ready' order by w.slot, w.position limit 1)
+              or (select true from inbox.waiting w where w.queue = q.name and w.state = 'ready' ${ofReady} order by w.slot, w.position limit 1)
               or (select true from inbox.waiting w
                    where w.queue = q.name and w.state = 'scheduled' and w.last_code = 'consumer-failing' order by w.source limit 1)
             then 0

@@ -8,12 +8,17 @@ export interface Look extends Pick<Backlog, "dueInMs">, Pauses {
   readonly hasUnread: boolean;
 }
 
+/** A message in hand is no reason to search. By `slot_pkey`. */
+const notInHand = `
+and (select s.leased_until > statement_timestamp() and w.position = any (s.in_hand)
+       from inbox.slot s where s.queue = w.queue and s.slot = w.slot) is not true`;
+
 /** Besides the probes of the backlog and of the pauses, one of `quarantine_reread`. */
 const lookSql = `
 select b."dueInMs", ${pauseColumns},
        exists (select from inbox.quarantine q
                 where q.queue = $1::text and q.status = 'open' and q.reread_by is not null) as "hasUnread"
-  from (${backlogSql("array[$1::text]")}) b`;
+  from (${backlogSql("array[$1::text]", notInHand)}) b`;
 
 /** Finds out with one statement whether a consumer has anything to do. */
 export const lookAround = async (store: StoreCore, consumer: string): Promise<Look> =>
