@@ -305,6 +305,55 @@ begin
 end
 $$;
 
+create or replace function inbox.follow_clock(queue_name text, lease_ms int)
+returns void
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  looked_at timestamptz;
+  gone_back interval;
+  latest timestamptz;
+begin
+  for round in 1..2 loop
+    looked_at := clock_timestamp();
+    select max(greatest(s.taken_at, s.next_at, s.whole_at)) - looked_at into gone_back
+      from inbox.slot s where s.queue = queue_name;
+    if coalesce(gone_back, '0') < interval '1 second' then
+      return;
+    end if;
+    -- Another worker may have done the rest in the meantime, so look once more under the lock.
+    perform from inbox.slot s where s.queue = queue_name order by s.slot for no key update;
+  end loop;
+  -- Citus may have no generic plan for the rest.
+  perform pg_catalog.set_config('plan_cache_mode', 'auto', true);
+  -- Leases that were taken after the clock went back are not longer than they should be.
+  latest := looked_at + lease_ms * interval '1 millisecond';
+  update inbox.slot s set leased_until = b.leased_until
+    from (select o.slot, o.leased_until - gone_back as leased_until from inbox.slot o
+           where o.queue = queue_name and o.leased_until > latest offset 0) b
+   where s.queue = queue_name and s.slot = b.slot;
+  update inbox.slot s
+     set taken_at = b.taken_at, whole_at = '-infinity', due_from = '-infinity', next_due = '-infinity', next_at = looked_at
+    from (select o.slot, o.taken_at - gone_back as taken_at from inbox.slot o where o.queue = queue_name offset 0) b
+   where s.queue = queue_name and s.slot = b.slot;
+  update inbox.waiting w set due_at = b.due_at
+    from (select o.position, o.due_at - gone_back as due_at from inbox.waiting o
+           where o.queue = queue_name and o.state = 'scheduled' for update skip locked) b
+   where w.position = b.position;
+  update inbox.parked_key k set due_at = b.due_at
+    from (select o.tenant, o.message_key, o.due_at - gone_back as due_at from inbox.parked_key o
+           where o.queue = queue_name and o.due_at < 'infinity' for no key update) b
+   where k.queue = queue_name and k.tenant = b.tenant and k.message_key = b.message_key;
+  update inbox.worker w set lease_until = b.lease_until
+    from (select o.id, o.source, o.lease_until - gone_back as lease_until from inbox.worker o
+           where o.queue = queue_name and o.lease_until > latest for no key update) b
+   where w.queue = queue_name and w.id = b.id and w.source = b.source;
+end
+$$;
+
 create or replace function inbox.line_of(tenant text, message_key text, at_position bigint) returns bigint
 language sql immutable parallel safe
 return coalesce(hashtextextended((tenant || chr(1) || message_key) collate "C", 0), at_position);
@@ -526,6 +575,8 @@ begin
        and k.due_at < 'infinity' and (busy is null or inbox.line_of(k.tenant, k.message_key, 0) <> all (busy))
      order by k.due_at limit most_keys
   loop
+    -- Citus has no generic plan for some of the statements that move keys. The setting ends with this function.
+    perform pg_catalog.set_config('plan_cache_mode', 'auto', true);
     keys := keys + 1;
     first_due := coalesce(first_due, parked.due_at);
     freed := inbox.advance_key(queue_name, parked.tenant, parked.message_key);
@@ -681,6 +732,7 @@ begin
     if positions is null or not exists (select from inbox.waiting w where w.queue = queue_name and w.holds_key) then
       return;
     end if;
+    perform pg_catalog.set_config('plan_cache_mode', 'auto', true);
     -- One probe of waiting_line for each key, which ends at the last chosen message, however long the line is.
     with lines as materialized (
       select o.tenant, o.message_key, array_agg(o.position) as chosen, max(o.position) as last
@@ -709,8 +761,6 @@ begin
     if blocked is null then
       return;
     end if;
-    -- Citus has no generic plan for an insert that selects. The setting ends with this function.
-    perform pg_catalog.set_config('plan_cache_mode', 'auto', true);
     -- Rows that a worker with an earlier lease still has in its transaction are left out, not waited for.
     with free as (
       select b.position from inbox.waiting b where b.position = any (blocked) for update skip locked

@@ -21,6 +21,8 @@ begin
     -- Another worker may have done the rest in the meantime, so look once more under the lock.
     perform from inbox.slot s where s.queue = queue_name order by s.slot for no key update;
   end loop;
+  -- Citus may have no generic plan for the rest.
+  perform pg_catalog.set_config('plan_cache_mode', 'auto', true);
   -- Leases that were taken after the clock went back are not longer than they should be.
   latest := looked_at + lease_ms * interval '1 millisecond';
   update inbox.slot s set leased_until = b.leased_until

@@ -40,6 +40,8 @@ begin
        and k.due_at < 'infinity' and (busy is null or inbox.line_of(k.tenant, k.message_key, 0) <> all (busy))
      order by k.due_at limit most_keys
   loop
+    -- Citus has no generic plan for some of the statements that move keys. The setting ends with this function.
+    perform pg_catalog.set_config('plan_cache_mode', 'auto', true);
     keys := keys + 1;
     first_due := coalesce(first_due, parked.due_at);
     freed := inbox.advance_key(queue_name, parked.tenant, parked.message_key);
@@ -195,6 +197,7 @@ begin
     if positions is null or not exists (select from inbox.waiting w where w.queue = queue_name and w.holds_key) then
       return;
     end if;
+    perform pg_catalog.set_config('plan_cache_mode', 'auto', true);
     -- One probe of waiting_line for each key, which ends at the last chosen message, however long the line is.
     with lines as materialized (
       select o.tenant, o.message_key, array_agg(o.position) as chosen, max(o.position) as last
@@ -223,8 +226,6 @@ begin
     if blocked is null then
       return;
     end if;
-    -- Citus has no generic plan for an insert that selects. The setting ends with this function.
-    perform pg_catalog.set_config('plan_cache_mode', 'auto', true);
     -- Rows that a worker with an earlier lease still has in its transaction are left out, not waited for.
     with free as (
       select b.position from inbox.waiting b where b.position = any (blocked) for update skip locked
