@@ -48,7 +48,7 @@ async function blocksBehind(t: TestContext, kind: Kind, backlog: number): Promis
     const hand = rows.map(({ position }) => position).join();
     let number = 0;
     const topUp = (): string =>
-      `select * from take_spread_more(${start}, '{${slot}}', '{${token}}', ${++number}, '{${hand}}', '{${slot}}', array['busy' || chr(1) || 'shared'], null)`;
+      `select * from take_spread_more(${start}, '{${slot}}', '{${token}}', ${++number}, '{${hand}}', '{${slot}}', array['busy' || chr(1) || 'shared'], null, null)`;
     await until(async () => {
       await client.query(topUp());
       return (await client.query("select from slot where passed_to > (select max(position) from waiting)"))
