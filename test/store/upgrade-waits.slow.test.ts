@@ -71,6 +71,17 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
     assert.equal(await versionIn(pool), 46);
   });
 
+  test("the script does not pause while an earlier migration keeps the application's table locked", async (t) => {
+    const { pool, begin, script, tool } = await outdated(t);
+    await pool.query("create table orders ()");
+    await begin("select from slot");
+    await tool.query("alter table orders add note text");
+    const withoutPauses = script.replace(/pg_sleep_for\((.*)\);/, "1 / (($1) = '0')::int;");
+    await assert.rejects(inTime("the script", tool.query(withoutPauses.replaceAll("'10 s'", "'1 s'"))), {
+      code: "55P03",
+    });
+  });
+
   test("the script lets traffic through while it waits for a vacuum", async (t) => {
     const { pool, begin, blocks, script, tool } = await outdated(t);
     const vacuum = await begin("lock table slot in share update exclusive mode");

@@ -52,6 +52,7 @@ ${role === undefined ? "" : grantRights(schema, role)}`;
 /**
  * Locks the tables of the missing steps, in the order in which most transactions use them, so that a deadlock is rare. Like `lockTables` of `migrate`,
  * it has one deadline for all tables, and waits for a vacuum with a lock that lets traffic through. A failed try releases its locks.
+ * It cannot release those of earlier migrations in the same transaction. Pauses would then only keep traffic waiting, so it tries briefly and without any.
  */
 function lockTables(name: string): string {
   const schema = quoteSchema(name);
@@ -66,8 +67,13 @@ declare
     select to_regclass('${schema}.' || name) from (values ${altered.join(", ")}) as altered (step, name)
      where step <> all (installed) and to_regclass('${schema}.' || name) is not null
      group by name order by name <> 'log', name <> 'waiting', min(step), name);
-  give_up constant timestamptz := clock_timestamp() + interval '1 minute';
-  patience interval := '500 ms';
+  blocks_traffic constant boolean := exists (
+    select from pg_locks l join pg_class c on c.oid = l.relation
+     where l.pid = pg_backend_pid() and c.relkind in ('r', 'p') and c.relpersistence <> 't'
+       and l.mode in ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock'));
+  give_up constant timestamptz := clock_timestamp() + case when blocks_traffic then interval '10 s' else '1 minute' end;
+  patience interval := case when blocks_traffic then '10 s' else '500 ms' end;
+  pauses constant integer := case when blocks_traffic then 0 else 4 end;
   deadline timestamptz;
   busy regclass;
   earlier text[];
@@ -76,21 +82,21 @@ loop
   earlier := array(select virtualtransaction from pg_locks where relation = any (tables) and pid is distinct from pg_backend_pid());
   begin
     foreach busy in array tables loop execute format('lock table %s in share update exclusive mode', busy); end loop;
-    deadline := clock_timestamp() + patience;
+    deadline := least(clock_timestamp() + patience, give_up);
     foreach busy in array tables loop
       perform set_config('lock_timeout', greatest(1, ceil(1000 * extract(epoch from deadline - clock_timestamp())))::text, true);
       execute format('lock table %s in access exclusive mode', busy);
     end loop;
     exit;
   exception when lock_not_available or deadlock_detected then
-    if clock_timestamp() + 4 * patience > give_up then
+    if clock_timestamp() + pauses * patience > give_up then
       raise lock_not_available using message = format(
-        'Table %s stayed in use (pid %s). Nothing was changed. End that transaction and try again, or first run: npx --no-install inbox migrate${schemaFlag(name)}',
+        'Table %s stayed in use (pid %s). Nothing was changed. End any transaction that stays open, and before you try again, run: npx --no-install inbox migrate${schemaFlag(name)}',
         busy, (select coalesce(string_agg(distinct pid::text, ', '), 'unknown') from pg_locks
                 where relation = busy and granted and virtualtransaction = any (earlier)));
     end if;
   end;
-  perform pg_sleep_for(4 * patience);
+  perform pg_sleep_for(pauses * patience);
   patience := 1.5 * patience;
   tables := busy || array_remove(tables, busy);
 end loop;
