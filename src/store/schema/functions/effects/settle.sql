@@ -13,8 +13,8 @@ set enable_bitmapscan = off
 as $$
 declare
   -- With "= any", the planner may read all slots of the queue, and under an old snapshot all their versions.
-  low constant smallint := (select min(n) from unnest(slots || done_slots) as n);
-  high constant smallint := (select max(n) from unnest(slots || done_slots) as n);
+  low smallint;
+  high smallint;
   valid_slots smallint[];
   valid_tokens bigint[];
   alive_at timestamptz;
@@ -25,11 +25,14 @@ declare
   due timestamptz[];
   failed record;
 begin
+  -- Each lease once, or the next statement would compare each slot with each verdict.
+  select min(n.slot), max(n.slot), array_agg(n.slot), array_agg(n.token) into low, high, valid_slots, valid_tokens
+    from (select distinct u.slot, u.token from unnest(slots || done_slots, tokens || done_tokens) as u (slot, token)) n;
   -- By the token as well: one relay may report outcomes of a lease that it lost and of the one it has now.
   select array_agg(l.slot), array_agg(l.lease_token) into valid_slots, valid_tokens
     from (select s.slot, s.lease_token from inbox.slot s
            where s.queue = queue_name and s.slot between low and high
-             and (s.slot, s.lease_token) in (select * from unnest(slots || done_slots, tokens || done_tokens))
+             and (s.slot, s.lease_token) in (select * from unnest(valid_slots, valid_tokens))
            order by s.slot
              for no key update) l;
   if 'expired' = any (outcomes) then
