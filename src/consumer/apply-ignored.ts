@@ -1,4 +1,5 @@
 // An ignored message has not used up its id. So it goes to its route as the sender's repeat would, and the claim lets only one of them through.
+import { withRoute } from "../inbox/routing/declared-route.ts";
 import { codeOf, invalidOption } from "../errors.ts";
 import type { Processed } from "../inbox/outcome.ts";
 import { eventOf } from "../message/copy-name.ts";
@@ -86,9 +87,13 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
 
   async function apply(decider: Decider, warn: (text: string) => void): Promise<ApplyReport> {
     const { handler, storesAs: source } = route;
-    // These messages have no offset any more.
-    const inbox =
-      route.options.protect?.kind === "offsets" ? route.inboxWith({ protect: undefined }) : route.inbox;
+    // These messages have no offset any more, and an operator's command sends no dead letters.
+    const hasOffsets = route.options.protect?.kind === "offsets";
+    const options = withRoute(
+      { ...route.options, ...(hasOffsets && { protect: undefined }) },
+      { deadLetters: undefined },
+    );
+    const inbox = hasOffsets || route.definition.deadLetters ? route.inboxWith(options) : route.inbox;
     const subject = {
       consumer,
       history: "ignored",

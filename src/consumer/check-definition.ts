@@ -12,6 +12,7 @@ import { senderIn } from "../message/senders/sender.ts";
 import { showValue } from "../message/show-value.ts";
 import { checkNames, oneOf, type OptionNames } from "../options/known-options.ts";
 import { shapeOf } from "../store/drivers/shapes.ts";
+import { readDeadLetters } from "./dead-letters.ts";
 import type { ConsumerDefinition } from "./definition.ts";
 import type { DestinationDefinition, MadeDestination, OwnDestination } from "./destination-definition.ts";
 import { destinationWindow, historyWindow } from "./history-window.ts";
@@ -59,6 +60,7 @@ const routeNames: OptionNames<AnyRoute> = {
   ignore: true,
   decodeJsonValues: true,
   history: true,
+  deadLetters: true,
   handler: true,
   transactions: true,
   formerNames: true,
@@ -121,6 +123,7 @@ export function checkDefinition(definition: ConsumerDefinition): void {
   checkEach("routes", routes, checkRoute);
   checkEach("routes", routes, (_, { history }) => void historyWindow(history, definition.retention));
   checkEach("destinations", destinations, checkDestination);
+  checkEach("routes", routes, (_, { deadLetters }) => void readDeadLetters(deadLetters, destinations));
   refuseShared("name", routes, (own, { formerNames = [] }) => [own, ...formerNames].map(storedName));
   refuseShared("path", routes, (own, { webhook }) => (webhook === undefined ? [] : [pathOf(own, webhook)]));
 }

@@ -21,6 +21,7 @@ import { declared } from "../options/rules.ts";
 import { tuned } from "../util/tuning.ts";
 import { routeOf, type ReadRoute } from "./bind-route.ts";
 import { named, pathOf, routeOverrideNames, type AnyRoute } from "./check-definition.ts";
+import { readDeadLetters } from "./dead-letters.ts";
 import { historyWindow } from "./history-window.ts";
 import type { ForReceiver, ForSource, MakeSource } from "./route-definition.ts";
 import { senderIn } from "../message/senders/sender.ts";
@@ -104,6 +105,7 @@ export class OpenRoute {
       storesAs: this.storesAs,
       ignore: read.ignore,
       historyMs: historyWindow(rest.history, parts.inbox.retention),
+      deadLetters: readDeadLetters(rest.deadLetters),
       handler,
       log,
       hasNeighbours,

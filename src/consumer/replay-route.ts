@@ -18,7 +18,7 @@ import { openPartsOf, type Consumer } from "./define-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
 import type { ForSource } from "./route-definition.ts";
 import { openRouteOf } from "./route.ts";
-import { ofRoute as routeKey, routeIn, type DeclaredRoute } from "../inbox/routing/declared-route.ts";
+import { withRoute } from "../inbox/routing/declared-route.ts";
 
 /** What a replay of a declared consumer reads. */
 export interface RouteReplayPlanOptions<Name extends string = string> extends Pick<
@@ -129,6 +129,7 @@ export async function openReplay(
         ...(handler !== undefined && { handler }),
         // The original's history has these messages already.
         ...(!isOwn && { historyMs: undefined }),
+        deadLetters: undefined,
       }),
       allowMissingTenant: given.allowMissingTenant,
     },
@@ -137,11 +138,6 @@ export async function openReplay(
     until: source.until,
   };
 }
-
-const withRoute = <Options extends object>(options: Options, changes: Partial<DeclaredRoute>): Options => ({
-  ...options,
-  [routeKey]: { ...routeIn(options), ...changes },
-});
 
 /** `planReplay` for a declared consumer. */
 export async function planRoute(given: RouteReplayPlanOptions): Promise<ReplayPlan> {

@@ -10,6 +10,7 @@ import type { Format } from "../message/formats/format.ts";
 import type { FormatChoice } from "../message/formats/formats.ts";
 import type { Message } from "../message/message.ts";
 import type { DbOf } from "../orm/db-of.ts";
+import type { DeadLetters } from "./dead-letters.ts";
 import type { Addressed, EffectsOf, RouteOutbox } from "./destination-definition.ts";
 import type { Setup } from "./setup.ts";
 
@@ -119,6 +120,11 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
    * `retention`. See docs/operations/history.md. Default: no history, because payloads may hold personal data.
    */
   readonly history?: string | undefined;
+  /**
+   * The destination that gets an effect for each message that this route gives up on, or `{ destination, codes }`. The effect commits with the
+   * entry in quarantine. A message without a readable id gets none. See docs/advanced/dead-letters.md. Default: none.
+   */
+  readonly deadLetters?: string | DeadLetters | undefined;
   /** A Standard Schema (Zod, Valibot, ArkType, …) for the payload's JSON. `message.data` is the result. Other payloads go to quarantine. */
   readonly validate?: Schema;
   /** Applies a new message, in the transaction that stores its id. `{ handleBatch }` gets several messages at once. */

@@ -96,6 +96,8 @@ export interface Sealer {
   sealText(text: string): Promise<string>;
   /** Decrypts a text. Never rejects: if it cannot be decrypted, the answer says so. */
   openText(stored: string): Promise<string>;
+  /** Internal. Fetches the current key, and resolves with a sealer that encrypts without calling the user's code. Rejects as `seal` does. */
+  withKey?(): Promise<Sealer>;
 }
 
 const version = 1;
@@ -177,6 +179,10 @@ const bindingOf = (given: BodyOwner, headers: string): { owner: BodyOwner; mark:
 export function createSealer(keys: PayloadKeys | undefined): Sealer {
   return {
     seals: keys !== undefined,
+    async withKey() {
+      const current = keys && (await currentKey(keys));
+      return createSealer(current && { current: () => current, byId: (id) => keys.byId(id) });
+    },
     async seal(owner, body) {
       const { payload } = body;
       const headersText = storedHeaders(body);

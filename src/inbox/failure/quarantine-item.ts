@@ -1,5 +1,6 @@
 import { InboxError, type ErrorCode } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
+import { noteRequests } from "../../store/effects/requests.ts";
 import { quarantineMessage } from "../../store/quarantine/quarantine-message.ts";
 import { isStoreAway } from "./classify-error.ts";
 import { takeSecondId } from "../claim/second-id.ts";
@@ -7,6 +8,7 @@ import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import { leave, leaveFollowers, parksKey } from "./blocked-keys.ts";
+import { deadLetterOf } from "./dead-letter.ts";
 import { failUncounted } from "./not-at-fault.ts";
 import { storedMessage } from "./put-off.ts";
 import { storedError } from "./stored-error.ts";
@@ -32,6 +34,7 @@ export async function quarantineItem(
   const text = errorToStore(reason.error);
   const doubt = code === "payload-conflict" ? "conflict" : code === "late" ? "late" : undefined;
   const blocking = doubt === undefined && parksKey(context, item);
+  const letter = deadLetterOf(context, item, code);
   try {
     const outcome = await quarantineMessage(context.store, context.name, {
       ...storedMessage(item),
@@ -43,7 +46,9 @@ export async function quarantineItem(
       position: item.position,
       pending: pending && { lease: pending.grant, position: pending.position },
       blocking,
+      letter,
     });
+    if (letter !== undefined) noteRequests(context.store.schema, [context.settings.route!.deadLetters!]);
     if (outcome === "gone") return leave(context, item);
     if (outcome === "copy-waits") return settle(context, item, { outcome: "stored", settle: "ack" });
     if (blocking) leaveFollowers(context, item);

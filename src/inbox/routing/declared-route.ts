@@ -25,11 +25,22 @@ export interface DeclaredRoute {
   readonly ignore?: ((message: Message) => unknown) | undefined;
   /** How long it keeps its history, in milliseconds. `undefined`: it keeps none. */
   readonly historyMs?: number | undefined;
+  /** Where it reports new entries in quarantine, and for which codes. */
+  readonly deadLetters?: { readonly destination: string; readonly codes: readonly string[] } | undefined;
   /** Its handler before anything wraps it. A `byType` tells which types it ignores. */
   readonly handler?: unknown;
   /** Knows all routes of the consumer. */
   readonly watch: RouteWatch;
 }
+
+/** Returns the same options with changes to their route. */
+export const withRoute = <Options extends object>(
+  options: Options,
+  changes: Partial<DeclaredRoute>,
+): Options => ({
+  ...options,
+  [ofRoute]: { ...routeIn(options), ...changes },
+});
 
 /** The route of an inbox's options, if a declared consumer made them. */
 export const routeIn = (options: object): DeclaredRoute | undefined =>

@@ -1,11 +1,4 @@
-import {
-  onlyValue,
-  transaction,
-  undone,
-  type Connection,
-  type StoreCore,
-  type StoreFacts,
-} from "../connection.ts";
+import { transaction, undone, type Connection, type StoreCore, type StoreFacts } from "../connection.ts";
 import { errorShape } from "../error-shape.ts";
 import type { Claim } from "../ledger/claim.ts";
 import { reserve, type Reserved } from "../ledger/reserve.ts";
@@ -18,6 +11,7 @@ import type { InHand, StoredMessage } from "../queue/stored-message.ts";
 import { holdCopies } from "../queue/webhook-copies.ts";
 import { errorLimit, safeJson, safeText } from "../safe-text.ts";
 import type { ConsumerName } from "../store.ts";
+import { requestLetter, type DeadLetter } from "./request-letter.ts";
 
 /** A message on its way to quarantine. Everything in it is hostile: any length, any character. */
 export interface QuarantineInsert extends Pick<
@@ -46,6 +40,8 @@ export interface QuarantineInsert extends Pick<
   readonly deliveryFingerprint?: string | undefined;
   /** The entry of a delivery that was read again, and when that first failed. */
   readonly previous?: Pick<Earlier, "id" | "failedAt"> | undefined;
+  /** Requested if the entry is new, and has this `code`. */
+  readonly letter?: DeadLetter | undefined;
 }
 
 /** A waiting message that the transaction has locked without a lease, and whose payload it has not read. */
@@ -96,7 +92,13 @@ do update set deliveries = least(q.deliveries, 2147483646) + 1, last_failed_at =
               error_group = excluded.error_group, error_shape = excluded.error_shape,
               code = case when excluded.code = 'late' then excluded.code else q.code end,
               attempts = greatest(q.attempts, excluded.attempts), handler_version = excluded.handler_version
-returning q.position::text as position`;
+returning q.position::text as place, q.id::text as id, q.deliveries`;
+
+interface Written {
+  readonly place: string;
+  readonly id: string;
+  readonly deliveries: number;
+}
 
 interface Earlier {
   readonly applied: boolean;
@@ -149,7 +151,7 @@ export async function quarantining(
   (connection: Connection) => Promise<QuarantineOutcome | ReturnType<typeof undone<QuarantineOutcome>>>
 > {
   const { consumer } = name;
-  const { identity, fingerprint, pending, position: record, attempts } = entry;
+  const { identity, fingerprint, pending, position: record, attempts, letter } = entry;
   const text = safeText(entry.error, errorLimit);
   const key = entry.key === undefined ? undefined : safeText(entry.key, labelLimit);
   // Encrypted first: without a key nothing is stored, and no transaction waits for one. A message that waits keeps its body.
@@ -157,6 +159,7 @@ export async function quarantining(
     pending === undefined ? await sealer.seal({ consumer, digest: identity?.digest }, entry) : undefined;
   const error = await sealer.sealText(text);
   const shape = await sealer.sealText(errorShape(entry.code, text).shape);
+  const ofLetter = (letter && (await sealer.withKey?.())) ?? sealer;
 
   return async (connection) => {
     if (pending !== undefined && "lease" in pending && !(await hold(connection, consumer, pending)))
@@ -190,9 +193,10 @@ export async function quarantining(
     }
     const previous = entry.previous ?? earlier;
     const values = [position, consumer, ...who, ...what, ...why, previous?.id, previous?.failedAt];
-    const place = await onlyValue<string>(
-      connection.rows(insertReasonSql, [...values, entry.deliveryFingerprint]),
-    );
+    const [written] = await connection.rows<Written>(insertReasonSql, [...values, entry.deliveryFingerprint]);
+    const { place, id, deliveries } = written!;
+    if (letter !== undefined && deliveries === 1 && code === entry.code)
+      await requestLetter(connection, ofLetter, { letter, entry: id });
     if (place !== position) {
       void connection.rows(mergeSql, [position, place, identity?.digest, holdsKey]);
     } else if (body !== undefined && !isCopy) {

@@ -1,4 +1,6 @@
-import { PermanentError } from "../../../src/errors.ts";
+import { ignore, PermanentError } from "../../../src/errors.ts";
+import { checkEffect } from "../../../src/outbox/check-effect.ts";
+import type { DeadLetter } from "../../../src/store/quarantine/request-letter.ts";
 import { groupHistory } from "../../../src/store/quarantine/group-history.ts";
 import { deriveSources, hasFormerWorker } from "../../../src/store/queue/former-release.ts";
 import { changeRoutes, changeSource, forgetRoute, nextSources } from "../../../src/store/queue/routes.ts";
@@ -34,6 +36,21 @@ export const routeOperations: Operations = {
     await until(() => admin.countWaiting({ consumer, state: "scheduled" }));
     await working.stop();
     return (await admin.giveUp({ consumer }, { by: "ann", why: "a test" }, { atMost: 1 })).quarantined;
+  },
+  "quarantine a message with a dead letter": async ({ store, column }) => {
+    const letter: DeadLetter = {
+      effectOf: (id) => checkEffect("lettered", { destination: "dead", id, json: {} }, undefined),
+      isPassing: () => false,
+      onLost: ignore,
+    };
+    const name = { consumer: "lettered", handlerVersion: "1" };
+    await quarantineMessage(store, name, { ...entryOf(stored("with-letter")), letter });
+    const lost = {
+      ...letter,
+      effectOf: () => checkEffect("lettered", { destination: "" } as never, undefined),
+    };
+    await quarantineMessage(store, name, { ...entryOf(stored("without-letter")), letter: lost });
+    return column("select count(*)::int from waiting where queue = '>dead'");
   },
   "take the messages of one source": async ({ inboxWith, admin, store }) => {
     const inbox = inboxWith({ consumer });

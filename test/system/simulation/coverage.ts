@@ -98,6 +98,10 @@ const rarePromises: Partial<Record<PromiseName, Trial>> = {
 const usualPromises: Partial<Record<PromiseName, Trial>> = {
   "a relay that runs until drained leaves nothing": { fits: ({ relay }) => relay === "job" },
   "an explanation is true": { step: "explain" },
+  "each entry in quarantine has its dead letter": {
+    step: "decide",
+    fits: (setup) => setup.deadLetters === true,
+  },
   "a resend sends the same again, in each key's order": { step: "resend" },
   "what waits for a frozen process is reported": {
     step: "freeze",

@@ -141,7 +141,13 @@ export function planOf(seed: number, release: ReleaseName): Plan {
   const kept = keptHistories.get(seed);
   if (kept !== undefined) {
     const steps = kept.steps.map(([kind, seed], index) => ({ number: index + 1, kind, seed }));
-    const newer = { joined: false, returnsIgnored: false, sentHistory: false, sendsWebhooks: false };
+    const newer = {
+      joined: false,
+      returnsIgnored: false,
+      sentHistory: false,
+      sendsWebhooks: false,
+      deadLetters: false,
+    };
     return { seed, release, setup: { ...setup, ...newer, ...kept.setup }, steps };
   }
   const kinds = chooseKinds(seed, setup);

@@ -71,6 +71,8 @@ export interface Setup {
   readonly history: boolean;
   /** Whether its destinations keep a history. Only if it is declared. */
   readonly sentHistory?: boolean;
+  /** Whether the routes send dead letters. */
+  readonly deadLetters?: boolean;
   readonly startService: boolean;
   /** `job`: the service has no relay, and one is started with `untilDrained` now and then. */
   readonly relay: "service" | "job";
@@ -201,6 +203,12 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     history: chance("history", 0.8) && isSince(release, "e3030e72"),
     // The check needs the outcomes of effects, which are deleted with their ids.
     sentHistory: chance("sentHistory", 0.6) && declared && !forgets && since0100,
+    deadLetters:
+      chance("deadLetters", 0.6) &&
+      declared &&
+      !forgets &&
+      relay === "service" &&
+      (from ?? release) === "src",
     startService: chance("startService", 0.3),
     relay,
     scheduled,

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { seededRandom } from "../../../examples/demo/random.ts";
 import { checkHistory } from "./check/kept-history.ts";
 import { checkSafety } from "./check/safety.ts";
+import { checkDeadLetters } from "./check/dead-letters.ts";
 import { checkSentHistory, sentHistory } from "./check/sent-history.ts";
 import { viewOf } from "./check/view.ts";
 import type { Plan } from "./history.ts";
@@ -52,6 +53,7 @@ async function playAndCheck(plan: Plan, stage: Stage): Promise<Journal> {
     const sentBefore = plan.setup.sentHistory === true && (await sentHistory(world));
     const evidence = { ...(await viewOf(world)), waiting };
     checkSafety(evidence);
+    if (plan.setup.deadLetters === true) await checkDeadLetters(world);
     if (sentBefore) checkSentHistory(evidence, sentBefore, await sentHistory(world));
     if (before) checkHistory(evidence, { before, after: await remembered(world) });
   } catch (error) {

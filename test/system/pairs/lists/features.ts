@@ -68,6 +68,14 @@ export const features = {
       ownCases: ["stripe,cancel-by-filter,erasure", "github,many-schemas,failing-destination,rekey"],
     },
   },
+  letters: {
+    "no-dead-letters": {},
+    "dead-letters": {
+      route: { deadLetters: "dead" },
+      since: "0.12.0",
+      ownCases: ["stripe,repair,erasure", "source,many-schemas,payload-keys,repair"],
+    },
+  },
   values: {
     "plain-values": {},
     "decode-json-values": { route: { decodeJsonValues: true }, since: "0.9.0" },

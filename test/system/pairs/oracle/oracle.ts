@@ -7,6 +7,7 @@ import type { World } from "../world/world.ts";
 import { exceptions } from "./exceptions.ts";
 import { isDone, rules, type Breach } from "./history.ts";
 import type { Failure, PromiseName } from "./promises.ts";
+import { deadLettersSql, type EntryWithLetter } from "../../../support/dead-letters.ts";
 import { checkSentHistory } from "./sent-history.ts";
 
 /** How long something that must happen may stand still. The longest of the product's own waits is half as long. */
@@ -221,12 +222,20 @@ export class Oracle {
     }
   }
 
+  async #checkDeadLetters(): Promise<void> {
+    const { database, schemas } = this.#world;
+    const sql = schemas.map((schema) => deadLettersSql(schema, "shop")).join(" union all ");
+    for (const { id, hasLetter } of await database.rows<EntryWithLetter>(sql))
+      if (!hasLetter) this.fail("each entry has its dead letter", id);
+  }
+
   async checkHistory(): Promise<void> {
     const bookings = await this.#world.database.bookings();
     for (const rule of rules)
       for (const { promise, detail, about, passers } of rule(this.#world, bookings))
         this.fail(promise, detail, about, passers);
     if (this.#world.has("sent-history", "resend")) await checkSentHistory(this.#world);
+    if (this.#world.has("dead-letters")) await this.#checkDeadLetters();
     if (!this.#world.has("history")) return;
     for (const schema of this.#world.schemas) {
       const twice = `select message_id as id from ${schema}.inbox_history group by consumer, source, message_id, fingerprint having count(*) > 1`;

@@ -9,6 +9,7 @@ export type PromiseName =
   | "a correction reaches each message"
   | "the history has each event once"
   | "each effect arrives"
+  | "each entry has its dead letter"
   | "the history has each ended effect once"
   | "a resend sends the same again"
   | "work on a key does not overlap"

@@ -91,15 +91,16 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
       error: write,
     },
     routes: { [release.route]: route },
-    destinations: world.has("effects")
-      ? {
-          [destination]: {
-            deliver: (effect) => receive(world, effect),
-            ...(world.has("sent-history", "resend") && { history: "30d" }),
-          },
-          ...(world.has("renewal") && { customers: customerWebhooks(world.journal) }),
-        }
-      : {},
+    destinations: {
+      ...(world.has("effects") && {
+        [destination]: {
+          deliver: (effect: Effect) => receive(world, effect),
+          ...(world.has("sent-history", "resend") && { history: "30d" }),
+        },
+        ...(world.has("renewal") && { customers: customerWebhooks(world.journal) }),
+      }),
+      ...(world.has("dead-letters") && { dead: () => sent() }),
+    },
   });
 }
 

@@ -45,6 +45,7 @@ export const promises = [
   "the answer to a cancellation or a replacement is true",
   "only a committed cancellation takes an effect back",
   "all relays together keep a rate limit",
+  "each entry in quarantine has its dead letter",
   "a destination's history has each ended effect once, with its outcome",
   "a resend sends the same again, in each key's order",
   // Operators

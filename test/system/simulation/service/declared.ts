@@ -54,7 +54,10 @@ function definitionOf(materials: Materials): ConsumerDefinition {
     pool,
     orm: orm === undefined ? undefined : () => orm,
     routes: Object.fromEntries(setup.ways.map((way) => [routeName(way), routeOf(materials, way)])),
-    destinations: Object.fromEntries(destinations),
+    destinations: {
+      ...Object.fromEntries(destinations),
+      ...(setup.deadLetters === true && { dead: () => product.core.sent() }),
+    },
   } as ConsumerDefinition;
 }
 
@@ -66,6 +69,7 @@ function routeOf(materials: Materials, way: Way): Route {
     ...(setup.ignoresCopies && { ignore: (message) => "shape" in (message.json() as object) }),
     ...(keepsHistory(setup) && { history: "30d" }),
     ...(setup.decodesJson === true && { decodeJsonValues: true }),
+    ...(setup.deadLetters === true && { deadLetters: "dead" }),
     transactions: setup.transactions,
     formerNames: beginsBefore050(setup) ? [formerName] : [],
     ...parts,

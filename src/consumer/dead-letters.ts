@@ -1,0 +1,34 @@
+import { invalidOption } from "../errors.ts";
+import type { DeclaredRoute } from "../inbox/routing/declared-route.ts";
+import { refuseOption } from "../message/refuse-option.ts";
+import { showValue } from "../message/show-value.ts";
+import { checkNames, oneOf } from "../options/known-options.ts";
+
+/** Where a route reports the messages that it puts into quarantine. */
+export interface DeadLetters {
+  /** One of the consumer's destinations. A letter has the message's payload, so it must fit the destination's `validate`, if there is one. */
+  readonly destination: string;
+  /** The codes of the entries that get a letter. Default: `handler-rejected`, `attempts-exhausted` and `crashed`. */
+  readonly codes?: readonly (typeof allCodes)[number][] | undefined;
+}
+
+const usualCodes = ["handler-rejected", "attempts-exhausted", "crashed"] as const;
+const allCodes = [...usualCodes, "invalid-payload", "payload-conflict", "effect-conflict", "late"] as const;
+
+/** Reads a route's option `deadLetters`. With `destinations`, it checks the name too. Throws `invalid-option`. */
+export function readDeadLetters(
+  given: string | DeadLetters | undefined,
+  destinations?: object,
+): DeclaredRoute["deadLetters"] {
+  if (given === undefined) return undefined;
+  const options = typeof given === "string" ? { destination: given } : given;
+  checkNames("deadLetters.", options, { destination: true, codes: true });
+  const { destination, codes = usualCodes } = options;
+  if (destinations !== undefined && !Object.hasOwn(destinations, destination))
+    throw invalidOption(
+      `deadLetters must name one of the consumer's destinations, not ${showValue(destination)}.`,
+    );
+  if (typeof codes.map !== "function") refuseOption("deadLetters.codes must be a list", codes);
+  for (const code of codes) oneOf("Each of deadLetters.codes", code, allCodes);
+  return { destination, codes };
+}

@@ -1,0 +1,165 @@
+import assert from "node:assert/strict";
+import { describe, test, type TestContext } from "node:test";
+import { z } from "zod";
+import { defineConsumer, quarantine, sent, type ConsumerDefinition } from "../../src/index.ts";
+import type { Effect } from "../../src/relay.ts";
+import { until } from "../support/wait.ts";
+import { message, quietly, shop } from "./support.ts";
+
+type Route = Partial<ConsumerDefinition["routes"][string]>;
+const decider = { by: "ann", why: "a test" };
+
+async function startShop(t: TestContext, route: Route = {}, more: Partial<ConsumerDefinition> = {}) {
+  const place = await shop(t);
+  const letters: Effect[] = [];
+  const consumer = place.closing(
+    defineConsumer({
+      ...place.options,
+      retry: { maxAttempts: 2, delayMs: 1 },
+      routes: { orders: { handler: () => quarantine("no stock"), deadLetters: "failed", ...route } },
+      destinations: { failed: (letter: Effect) => (letters.push(letter), sent()) },
+      ...more,
+    } as ConsumerDefinition),
+  );
+  const count = async (table: string) => (await place.pool.query(`select from inbox.${table}`)).rowCount;
+  return { ...place, consumer, orders: consumer.route("orders"), letters, count };
+}
+
+describe("dead letters", { concurrency: 4 }, () => {
+  for (const way of ["process", "accept"] as const)
+    for (const [code, handler] of Object.entries({
+      "handler-rejected": () => quarantine("no stock"),
+      "attempts-exhausted": () => Promise.reject(new Error("no stock")),
+    }))
+      test(`with ${way}, ${code} sends the message without its credentials`, async (t) => {
+        const { consumer, orders, letters, count } = await startShop(t, { handler });
+        await consumer.start(quietly);
+        const headers = { Authorization: "Bearer secret", "x-shop": "berlin" };
+        const order = {
+          ...message("o1", "k"),
+          tenant: "acme",
+          type: "order.placed",
+          payload: '{ "a": 1 }',
+          headers,
+        };
+        await until(async () => (await orders[way](order), await count("quarantine")));
+        await orders[way](order);
+        await until(() => letters.length > 0);
+        const [letter] = letters as [Effect];
+        assert.deepEqual(
+          [letter.text(), letter.tenant, letter.type, letter.key, await count("effect")],
+          [order.payload, "acme", "order.placed", undefined, 1],
+        );
+        assert.deepEqual(letter.headers, {
+          "x-shop": "berlin",
+          "dead-letter-code": code,
+          "dead-letter-entry": "1",
+          "dead-letter-id": "o1",
+          "dead-letter-producer": "shop",
+          "dead-letter-key": "k",
+        });
+      });
+
+  test("the letter commits with its entry, and a retry that fails again gets another", async (t) => {
+    const { consumer, orders, pool, retryAll, letters } = await startShop(t);
+    await orders.process(message("o1"));
+    const { rows } = await pool.query(
+      "select q.status from inbox.quarantine q join inbox.effect f on f.requested_at < clock_timestamp()",
+    );
+    assert.deepEqual(rows, [{ status: "open" }]);
+    await retryAll();
+    await consumer.start(quietly);
+    await until(() => letters.length === 2);
+    assert.deepEqual(letters.map(({ headers }) => headers["dead-letter-entry"]).sort(), ["1", "2"]);
+  });
+
+  for (const [codes, expected] of [
+    [undefined, 0],
+    [["invalid-payload", "payload-conflict"], 2],
+  ] as const)
+    test(`a conflict and an invalid payload send ${expected} with the codes ${String(codes)}`, async (t) => {
+      const validate = z.object({ a: z.number() });
+      const deadLetters = { destination: "failed", codes };
+      const { orders, count } = await startShop(t, { handler() {}, validate, deadLetters });
+      for (const a of [1, 2, 2]) await orders.process({ producer: "shop", id: "o1", json: { a } });
+      await orders.process(message("o2"));
+      assert.deepEqual([await count("quarantine"), await count("effect")], [2, expected]);
+    });
+
+  test("a message that is a dead letter sends none", async (t) => {
+    const { orders, count } = await startShop(t);
+    await orders.process({ ...message("o1"), headers: { "dead-letter-code": "crashed" } });
+    assert.deepEqual([await count("quarantine"), await count("effect")], [1, 0]);
+  });
+
+  test("an operator who gives up sends none", async (t) => {
+    const handler = () => Promise.reject(new Error("no stock"));
+    const { consumer, orders, admin, count } = await startShop(t, {
+      handler,
+      retry: { delayMs: 3_600_000, maxDelayMs: 3_600_000 },
+    });
+    await consumer.start(quietly);
+    await orders.accept(message("o1"));
+    await until(() => count("waiting where last_code is not null"));
+    await admin.giveUp({ consumer: "shop" }, decider, { atMost: 1 });
+    assert.deepEqual([await count("quarantine"), await count("effect")], [1, 0]);
+  });
+
+  test("a letter that the database refuses is logged, and the message still goes to quarantine", async (t) => {
+    const { orders, pool, count, logged } = await startShop(t);
+    await pool.query("alter table inbox.effect add check (false)");
+    assert.equal((await orders.process(message("o1"))).outcome, "rejected");
+    assert.deepEqual([await count("quarantine"), await count("waiting"), await count("effect")], [1, 1, 0]);
+    assert.match(JSON.stringify(logged), /as entry 1, but without a dead letter/);
+  });
+
+  test("while the effects are locked, no entry is made without its letter", async (t) => {
+    const { orders, pool, count } = await startShop(t);
+    await orders.accept(message("warm-up"));
+    const locker = await pool.connect();
+    await locker.query("begin; lock table inbox.effect");
+    const { settle } = await orders
+      .process(message("o1"))
+      .finally(() => locker.query("commit").then(() => locker.release()));
+    assert.deepEqual([settle === "ack", await count("quarantine")], [false, 0]);
+    await orders.process(message("o1"));
+    assert.deepEqual([await count("quarantine"), await count("effect")], [1, 1]);
+  });
+
+  test("a letter is encrypted with a key that was fetched before the transaction", async (t) => {
+    const key = { id: "k1", key: Buffer.alloc(32, 1) };
+    const open =
+      "select from pg_stat_activity where datname = current_database() and query = 'savepoint letter'";
+    let inTransaction = 0;
+    const current = async () => ((inTransaction += (await pool.query(open)).rowCount!), key);
+    const payloadKeys = { current, byId: () => key };
+    const { consumer, orders, pool, count, letters } = await startShop(t, {}, { payloadKeys });
+    await orders.process({ ...message("o1"), payload: '"jane"' });
+    const clear = "waiting where headers not like 'sealed:%' or position('jane' in payload) > 0";
+    assert.deepEqual([await count("waiting"), await count(clear), inTransaction], [2, 0, 0]);
+    await consumer.start(quietly);
+    await until(() => letters.length > 0);
+    assert.equal(letters[0]!.json(), "jane");
+  });
+
+  test("an erasure of the message knows its letter", async (t) => {
+    const { orders, admin } = await startShop(t);
+    await orders.process(message("o1"));
+    await assert.rejects(
+      admin.erase("shop", { tenant: "", producer: "shop", id: "o1" }, decider, { discard: true }),
+      {
+        message: /1 effects of the message are not sent yet/,
+      },
+    );
+  });
+
+  for (const [deadLetters, text] of [
+    ["fialed", /routes.orders: deadLetters must name one of the consumer's destinations, not "fialed"/],
+    [{ destination: "failed", codes: ["malformed"] }, /deadLetters.codes/],
+    [{ destination: "failed", codes: "crashed" }, /must be a list/],
+    [{ queue: "failed" }, /queue/],
+    [null, /deadLetters/],
+  ] as const)
+    test(`the option ${JSON.stringify(deadLetters)} is refused`, (t) =>
+      assert.rejects(startShop(t, { deadLetters } as Route), { code: "invalid-option", message: text }));
+});
