@@ -389,6 +389,7 @@ function stateOf(tree: ts.SourceFile): string[] {
 
 /** The state that all inboxes of a process share, and why. */
 const sharedState: Readonly<Record<string, string>> = {
+  "brokers/http/in-turn: pending": "the whole process shares two threads for lookups",
   "cli/loader/import-module: modules": "a module of the user runs once in a process",
   "cli/loader/tsconfig: warned": "each warning is given once in a process",
   "inbox/attempt/key-turn: followed": "promise hooks are on or off for the whole process",

@@ -96,6 +96,13 @@ const saidFailed = Symbol("the destination reported a failure");
 export const unproven = (failure: Again): Again =>
   Object.assign({ [saidFailed]: true }, failure, { ambiguous: true });
 
+const isSlowMark = Symbol.for("transactional-inbox.slow-retry");
+
+/** A failure that will probably repeat. Its wait grows to an hour, unless the destination states `retry.maxDelayMs`. */
+export const slowly = (failure: Again): Again => Object.assign({ [isSlowMark]: true }, failure);
+
+export const isSlow = (failure: Again): boolean => isSlowMark in failure;
+
 /** The code under which a failure is listed. */
 export const codeOfFailure = (failure: Again): string =>
   failure.ambiguous && !(saidFailed in failure) ? "destination-unclear" : "destination-failed";

@@ -43,6 +43,8 @@ export interface DestinationSettings {
   readonly maxBatch: number;
   readonly timeoutMs: number;
   readonly retry: RetryPolicies;
+  /** The longest wait after a failure that is marked with `slowly`. */
+  readonly maxSlowDelayMs: number;
   readonly afterRefusal: "wait" | "go-on";
   readonly rate?: Rate | undefined;
 }
@@ -88,6 +90,7 @@ export function destinationSettings(
       ),
       hasStatedAttempts: retry.maxAttempts !== undefined,
     },
+    maxSlowDelayMs: retry.maxDelayMs ?? 3_600_000,
     afterRefusal,
     rate: rateLimit === undefined ? undefined : checkRateLimit(rateLimit),
   };

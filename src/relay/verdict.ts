@@ -9,6 +9,7 @@ import {
   isGone,
   isRefused,
   isSent,
+  isSlow,
   refused,
   type Answer,
 } from "./answer.ts";
@@ -72,7 +73,8 @@ export function verdictOf(
   const outcome = answer.ambiguous ? "ambiguous" : "failed";
   if (counts && taken.attempts + 1 >= settings.retry.counted.maxAttempts)
     return { ...quarantined, outcome, code: "attempts-exhausted" };
-  const policy = counts || answer.fault === "effect" ? settings.retry.counted : settings.retry.uncounted;
+  const usual = counts || answer.fault === "effect" ? settings.retry.counted : settings.retry.uncounted;
+  const policy = isSlow(answer) ? { ...usual, maxDelayMs: settings.maxSlowDelayMs } : usual;
   const failures = taken.attempts + taken.deferrals + 1;
   return {
     ...failed,

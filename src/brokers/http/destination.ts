@@ -9,7 +9,7 @@ import { wholeNumber } from "../../options/whole-number.ts";
 import { lookUp, recipientByUrl } from "./look-up.ts";
 import { PrivateAddressError } from "./private-address.ts";
 import { readStatus } from "./read-status.ts";
-import { requestHeaders, signatureHeaders, signingKey } from "./request-headers.ts";
+import { keyReader, requestHeaders, signatureHeaders } from "./request-headers.ts";
 import {
   httpClient,
   RequestError,
@@ -35,11 +35,16 @@ export interface HttpDestinationOptions extends DeliveryOptions {
   readonly recipientOf?: ((effect: Effect) => string) | undefined;
   /** The method of each request. Default POST. */
   readonly method?: string | undefined;
-  /** Headers of every request. They replace headers of the effect. A function is called for each request. */
+  /** Headers of every request. They replace headers of the effect, and their values are trimmed. A function is called for each request. */
   readonly headers?:
     | Readonly<Record<string, string>>
     | ((effect: Effect) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>)
     | undefined;
+  /**
+   * Leaves out the CloudEvents headers and the default `User-Agent`, without which some firewalls refuse a request. The payload, its content type,
+   * your own headers, `Idempotency-Key` and signatures stay. Headers of the effect are your own, even `ce-id` or `traceparent`. Default false.
+   */
+  readonly plain?: boolean | undefined;
   /** Signs requests as Standard Webhooks with this secret, `whsec_…`. Give a list while you replace one. A function is called for each attempt, and may be async. Default: not signed. */
   readonly secret?:
     | string
@@ -64,6 +69,7 @@ export interface HttpDestinationOptions extends DeliveryOptions {
 interface Target {
   readonly url: URL;
   readonly keys: readonly Buffer[];
+  readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
 type Call = Pick<OutgoingRequest, "signal" | "bodyUntil">;
@@ -73,7 +79,9 @@ export interface Preset {
   /** Replaces `url` and `secret`. With an answer, no request is made. */
   readonly find: (
     effect: Effect,
-  ) => Promise<{ url: string | URL; secret: string | readonly string[] } | Answer>;
+  ) => Promise<
+    { url: string | URL; secret: string | readonly string[]; headers: Target["headers"] } | Answer
+  >;
   readonly read: typeof readStatus;
 }
 
@@ -82,7 +90,7 @@ const limits = { maxRedirects: 3 };
 const longestSharedPauseMs = 300_000;
 
 /**
- * Sends each effect with one HTTP request. The effect's id is in the headers `Idempotency-Key`, `ce-id` and, if requests are
+ * Sends each effect with one HTTP request. The effect's id is in the headers `Idempotency-Key`, `ce-id` (unless `plain`) and, if requests are
  * signed, `webhook-id`. A status of 2xx confirms it. Throws `invalid-option`.
  */
 export const httpDestination = (options: HttpDestinationOptions): Destination => sendOverHttp(options);
@@ -95,6 +103,7 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
     recipientOf: true,
     method: true,
     headers: true,
+    plain: true,
     secret: true,
     allowPrivateAddresses: true,
     tls: true,
@@ -104,6 +113,7 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
     url,
     method = "POST",
     headers = {},
+    plain = false,
     secret = [],
     judge,
     tls,
@@ -112,7 +122,9 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
   const { maxRedirects, now } = tuned(options, { ...limits, now: Date.now });
   if (options.recipientOf !== undefined && typeof options.recipientOf !== "function")
     throw invalidOption("recipientOf must be a function.");
-  const fixedKeys = typeof secret === "function" ? [] : [secret].flat().map(signingKey);
+  if (typeof plain !== "boolean") throw invalidOption("plain must be true or false.");
+  const keyOf = keyReader();
+  const fixedKeys = typeof secret === "function" ? [] : [secret].flat().map((one) => keyOf(one));
   const fixedUrl = typeof url === "function" ? undefined : readUrl(url);
   const fixedTarget =
     fixedUrl && typeof secret !== "function" ? { url: fixedUrl, keys: fixedKeys } : undefined;
@@ -120,26 +132,32 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
   const callMs = timeoutMs ?? defaultTimeoutMs;
   // A lookup that hangs must end before the call does, or the effect would count as one that may have arrived.
   const lookupMs = Math.ceil(callMs / 2);
+  const lookupName = preset ? "endpoint" : "url or secret";
   const connections = wholeNumber("concurrency", options.concurrency, fixedUrl ? 16 : 64, 1, 1_000);
-  const client = httpClient({ connections, tls });
+  const client = httpClient({ connections, hasManyHosts: fixedUrl === undefined, tls });
 
   async function targetOf(effect: Effect): Promise<Target | Answer> {
+    const read = (one: string): Buffer => keyOf(one, effect.tenant);
     const found = await preset?.find(effect);
     if (found !== undefined)
-      return isAnswer(found) ? found : { url: readUrl(found.url), keys: readKeys(found.secret) };
+      return isAnswer(found)
+        ? found
+        : { url: readUrl(found.url), keys: readKeys(found.secret, read), headers: found.headers };
     return {
       url: typeof url === "function" ? readUrl(await url(effect)) : fixedUrl!,
-      keys: typeof secret === "function" ? readKeys(await secret(effect)) : fixedKeys,
+      keys: typeof secret === "function" ? readKeys(await secret(effect), read) : fixedKeys,
     };
   }
 
   async function send(effect: Effect, target: Target, call: Call): Promise<HttpAnswer> {
     const own = typeof headers === "function" ? await headers(effect) : headers;
+    // `Object.entries` throws if the function found nothing, so that no request lacks its credentials.
+    const added = { ...target.headers, ...Object.fromEntries(Object.entries(own)) };
     const signature = target.keys.length === 0 ? {} : signatureHeaders(effect, target.keys, now());
     let request: OutgoingRequest = {
       url: target.url,
       method,
-      headers: { ...requestHeaders(effect, own), ...signature },
+      headers: { ...requestHeaders(effect, added, plain), ...signature },
       body: effect.payload,
       ...call,
       publicOnly: fixedUrl === undefined && !allowPrivateAddresses,
@@ -152,7 +170,7 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
       let { headers: sent } = request;
       if (next.origin !== request.url.origin) {
         // The headers of the options, such as credentials, are meant for the first host only.
-        const { authorization: _a, cookie: _c, ...others } = requestHeaders(effect, {});
+        const { authorization: _a, cookie: _c, ...others } = requestHeaders(effect, {}, plain);
         sent = { ...others, ...signature };
       }
       request = { ...request, url: next, headers: sent, publicOnly: !allowPrivateAddresses };
@@ -187,7 +205,7 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
     async deliver(effect, { signal }) {
       // Just before the relay's timeout. A judge needs the whole body.
       const bodyUntil = judge ? Infinity : performance.now() + Math.max(0.9 * callMs, callMs - 100);
-      const target = fixedTarget ?? (await lookUp(() => targetOf(effect), lookupMs));
+      const target = fixedTarget ?? (await lookUp(() => targetOf(effect), lookupMs, lookupName));
       return isAnswer(target)
         ? target
         : sendFitting(effect, (fitted) => attempt(fitted, target, { signal, bodyUntil }));
@@ -208,8 +226,11 @@ function redirectOf({ status, headers: { location } }: HttpAnswer, from: URL): U
 }
 
 /** A lookup that finds no secret must not lead to a request without a signature. */
-function readKeys(found: string | readonly string[] | undefined): readonly Buffer[] {
-  const keys = [found ?? []].flat().map(signingKey);
+function readKeys(
+  found: string | readonly string[] | undefined,
+  read: (secret: string) => Buffer,
+): readonly Buffer[] {
+  const keys = [found ?? []].flat().map(read);
   if (keys.length === 0)
     throw invalidOption("The function for secret must return at least one secret. No request was made.");
   return keys;

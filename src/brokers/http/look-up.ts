@@ -7,10 +7,14 @@ import { answerOfError } from "../../relay/failure.ts";
 import { isThenable } from "../../util/is-thenable.ts";
 
 /** Resolves with what `find` has found, or else with the answer for the relay. No request was made then, so nothing can have arrived. */
-export async function lookUp<Found>(find: () => Promise<Found>, withinMs: number): Promise<Found | Answer> {
+export async function lookUp<Found>(
+  find: () => Promise<Found>,
+  withinMs: number,
+  option: string,
+): Promise<Found | Answer> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_resolve, reject) => {
-    const text = `The function for url or secret did not answer in ${withinMs} ms.`;
+    const text = `The function for ${option} did not answer in ${withinMs} ms.`;
     timer = setTimeout(
       () => reject(Object.assign(new Error(text), { name: "TimeoutError" })),
       withinMs,
@@ -49,7 +53,7 @@ export function recipientByUrl(url: (effect: Effect) => unknown): (effect: Effec
     if (effect.tenant === "" && !hasWarned) {
       hasWarned = true;
       process.emitWarning(
-        `The url of ${showValue(effect.destination)} is async, so all its effects without a tenant have one recipient, and pause together. Give them a tenant, or set recipientOf.`,
+        `The host of an effect for ${showValue(effect.destination)} is known only after a lookup, so all effects without a tenant have one recipient, and pause together. Give them a tenant, or set recipientOf.`,
         { code: "INBOX_ONE_RECIPIENT" },
       );
     }

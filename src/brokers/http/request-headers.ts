@@ -1,5 +1,6 @@
 import { createHmac } from "node:crypto";
 import { invalidOption } from "../../errors.ts";
+import { showValue } from "../../message/show-value.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { binaryEvent, encodedAttribute, percentEncoded } from "../../relay/cloud-event.ts";
 import { wireId } from "../../relay/wire-id.ts";
@@ -17,25 +18,27 @@ const printable = /^[\x21-\x7e]{1,255}$/;
 /** Returns the id of an effect, or its digest if a header cannot carry the id. */
 const headerId = (effect: Effect): string => wireId(effect, (id) => printable.test(id));
 
-/** Returns the headers of a request, in lower case: those of the effect and its CloudEvent, `Idempotency-Key`, and `added`. */
+/** Returns the headers of a request, in lower case: those of the effect, its CloudEvent unless `plain`, `Idempotency-Key`, and `added`. */
 export function requestHeaders(
   effect: Effect,
   added: Readonly<Record<string, string>>,
+  plain = false,
 ): Record<string, string> {
   // Some firewalls refuse a request without a User-Agent.
-  const headers: Record<string, string> = { "user-agent": "transactional-inbox" };
+  const headers: Record<string, string> = plain ? {} : { "user-agent": "transactional-inbox" };
   const put = (name: string, value: string): void => {
     const lower = name.toLowerCase();
     if (token.test(lower) && !notForwarded.has(lower)) headers[lower] = headerText(value);
   };
   const { attributes, headers: own, contentType } = binaryEvent(effect);
-  for (const [name, value] of own) put(name, value);
-  for (const [name, value] of attributes) put(`ce-${name}`, encodedAttribute(name, value));
+  for (const [name, value] of plain ? Object.entries(effect.headers) : own) put(name, value);
+  if (!plain) for (const [name, value] of attributes) put(`ce-${name}`, encodedAttribute(name, value));
   if (contentType !== undefined) put("content-type", contentType);
   headers["content-length"] = String(effect.payload?.byteLength ?? 0);
   // A structured-field string (RFC 9651), see draft-ietf-httpapi-idempotency-key-header.
   headers["idempotency-key"] = `"${headerId(effect).replace(/["\\]/g, "\\$&")}"`;
-  for (const [name, value] of Object.entries(added)) put(name, value);
+  for (const [name, value] of Object.entries(added))
+    put(name, typeof value === "string" ? value.trim() : value);
   return headers;
 }
 
@@ -50,6 +53,22 @@ export function signingKey(secret: string): Buffer {
   throw invalidOption(
     "secret must be a secret of Standard Webhooks: whsec_ and at least 16 bytes in base64.",
   );
+}
+
+/** Returns a `signingKey` that warns once of a secret that the libraries of Standard Webhooks may not read. */
+export function keyReader(): (secret: string, tenant?: string) => Buffer {
+  let hasWarned = false;
+  return (secret, tenant) => {
+    const key = signingKey(secret);
+    const text = secret.trim().replace(/^whsec_/, "");
+    if (hasWarned || (text.length % 4 === 0 && !/[-_]/.test(text))) return key;
+    hasWarned = true;
+    process.emitWarning(
+      `A signing secret${tenant ? ` of tenant ${showValue(tenant)}` : ""} is not in standard base64 with padding, so its receiver may be unable to verify webhooks. Make secrets with "whsec_" + randomBytes(32).toString("base64").`,
+      { code: "INBOX_SECRET_FORM" },
+    );
+    return key;
+  };
 }
 
 /**

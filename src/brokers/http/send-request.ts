@@ -1,6 +1,8 @@
+import dns from "node:dns";
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest, type RequestOptions } from "node:https";
 import { isIP } from "node:net";
+import { inTurn } from "./in-turn.ts";
 import { isPrivateAddress, PrivateAddressError, publicLookup } from "./private-address.ts";
 
 export interface OutgoingRequest {
@@ -9,7 +11,7 @@ export interface OutgoingRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array | null;
   readonly signal: AbortSignal;
-  /** When to stop waiting for the body of a 2xx, by `performance.now()`. */
+  /** When to stop waiting for the body of a response, by `performance.now()`. */
   readonly bodyUntil: number;
   /** Whether to refuse private addresses. */
   readonly publicOnly: boolean;
@@ -44,20 +46,26 @@ export interface HttpClient {
 
 export interface HttpClientOptions {
   readonly connections: number;
+  /** Whether a function chooses the URLs, so that some may have silent name servers. */
+  readonly hasManyHosts: boolean;
   /** Certificates and keys for TLS: `ca`, `cert`, `key`, … */
   readonly tls: Pick<RequestOptions, "ca" | "cert" | "key" | "passphrase" | "pfx"> | undefined;
 }
 
 const keptBytes = 16_384;
 
-export function httpClient({ connections, tls }: HttpClientOptions): HttpClient {
+export function httpClient({ connections, hasManyHosts, tls }: HttpClientOptions): HttpClient {
   const settings = { keepAlive: true, maxSockets: connections, scheduling: "fifo" as const };
+  const any = hasManyHosts
+    ? { ...settings, lookup: inTurn("any", (...all) => dns.lookup(...all)) }
+    : settings;
+  const lookup = hasManyHosts ? inTurn("public", publicLookup) : publicLookup;
   // Requests to public addresses only must not use a connection whose address was not checked.
   const agents = {
-    any: { "http:": new HttpAgent(settings), "https:": new HttpsAgent({ ...settings, ...tls }) },
+    any: { "http:": new HttpAgent(any), "https:": new HttpsAgent({ ...any, ...tls }) },
     public: {
-      "http:": new HttpAgent({ ...settings, lookup: publicLookup }),
-      "https:": new HttpsAgent({ ...settings, ...tls, lookup: publicLookup }),
+      "http:": new HttpAgent({ ...settings, lookup }),
+      "https:": new HttpsAgent({ ...settings, ...tls, lookup }),
     },
   };
 
@@ -93,10 +101,8 @@ export function httpClient({ connections, tls }: HttpClientOptions): HttpClient 
             answer("");
             response.destroy();
           };
-          const mayGiveUp = status >= 200 && status < 300 && bodyUntil < Infinity;
-          const timer = mayGiveUp
-            ? setTimeout(giveUp, Math.max(0, bodyUntil - performance.now()))
-            : undefined;
+          const timer =
+            bodyUntil < Infinity ? setTimeout(giveUp, Math.max(0, bodyUntil - performance.now())) : undefined;
           void readBeginning(response)
             .then(answer)
             .finally(() => clearTimeout(timer));

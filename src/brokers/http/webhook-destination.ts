@@ -1,8 +1,8 @@
 import { invalidOption } from "../../errors.ts";
-import { again, gone, isRefused, type Answer } from "../../relay/answer.ts";
+import { again, gone, isAnswer, isRefused, slowly, type Answer } from "../../relay/answer.ts";
 import type { Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
-import { sendOverHttp, type HttpDestinationOptions } from "./destination.ts";
+import { sendOverHttp, type HttpDestinationOptions, type Preset } from "./destination.ts";
 import { readStatus, retryAfterMs } from "./read-status.ts";
 import type { HttpAnswer } from "./send-request.ts";
 
@@ -12,11 +12,19 @@ export interface WebhookEndpoint {
   readonly url: string | URL;
   /** Signs each request: `whsec_…`. Give a list while the customer replaces one. */
   readonly secret: string | readonly string[];
+  /**
+   * Headers for this customer, such as its token. They are neither stored nor logged. They replace headers of the effect, but not those
+   * of the option `headers`, nor signatures. Values are trimmed, and those that are not strings are left out.
+   */
+  readonly headers?: Readonly<Record<string, string>> | null | undefined;
 }
 
 type Found = WebhookEndpoint | null | undefined;
 
-/** The options of `webhookDestination`. `timeoutMs` is 20,000 by default, and `retry` lasts three days, with no limit on attempts. */
+/**
+ * The options of `webhookDestination`. `timeoutMs` is 20,000 by default, and `retry` lasts three days, with no limit on attempts.
+ * After 400, 413, 415 or 422, the wait grows with all failures of the effect to between 30 and 60 minutes, unless you state `retry.maxDelayMs`.
+ */
 export interface WebhookDestinationOptions extends Omit<HttpDestinationOptions, "url" | "secret"> {
   /** Looks up the endpoint of an effect, once for each attempt. If it returns nothing, the effect ends unsent. If it throws, the effect is tried again. */
   readonly endpoint: (effect: Effect) => Found | PromiseLike<Found>;
@@ -24,6 +32,8 @@ export interface WebhookDestinationOptions extends Omit<HttpDestinationOptions, 
 
 const threeDaysMs = 3 * 86_400_000;
 const mostAttempts = 1_000_000;
+/** These statuses refuse the webhook itself, so the next attempt will probably fail too. */
+const aboutContent = new Set([400, 413, 415, 422]);
 
 /**
  * Sends webhooks to your customers, as Standard Webhooks recommends. Only 2xx is a success. 410 ends the effect, and every other response is
@@ -34,8 +44,10 @@ export function webhookDestination(options: WebhookDestinationOptions): Destinat
   if (typeof endpoint !== "function" || "url" in rest || "secret" in rest)
     throw invalidOption("webhookDestination takes the function endpoint, in place of url and secret.");
   const { maxAttempts = mostAttempts, maxElapsedMs = threeDaysMs } = retry;
-  const find = async (effect: Effect): Promise<WebhookEndpoint | Answer> =>
-    (await endpoint(effect)) ?? gone(new Error("The lookup found no endpoint."));
+  const find = async (effect: Effect): ReturnType<Preset["find"]> => {
+    const found = (await endpoint(effect)) ?? gone(new Error("The lookup found no endpoint."));
+    return isAnswer(found) ? found : { url: found.url, secret: found.secret, headers: headersOf(found) };
+  };
   // An async function that finds nothing makes each tenant a recipient.
   const url = (): Promise<string> => Promise.resolve("");
   return sendOverHttp(
@@ -44,10 +56,17 @@ export function webhookDestination(options: WebhookDestinationOptions): Destinat
   );
 }
 
+/** An endpoint is often a row of a table, whose column `headers` may hold anything. */
+function headersOf({ headers }: WebhookEndpoint): Record<string, string> {
+  const entries = typeof headers === "object" && !Array.isArray(headers) ? Object.entries(headers ?? {}) : [];
+  return Object.fromEntries(entries.filter(([, value]) => typeof value === "string"));
+}
+
 function readResponse(response: HttpAnswer, nowMs: number): Answer {
   const answer = readStatus(response, nowMs);
   if (!isRefused(answer)) return answer;
   const { status, headers } = response;
   if (status === 410) return gone(answer.error, status);
-  return again(answer.error, { status, afterMs: retryAfterMs(headers["retry-after"], nowMs) });
+  const failure = again(answer.error, { status, afterMs: retryAfterMs(headers["retry-after"], nowMs) });
+  return aboutContent.has(status) ? slowly(failure) : failure;
 }
