@@ -21,23 +21,36 @@ export interface SourceOption {
   readonly uriSource?: boolean | undefined;
 }
 
+/** For destinations that can send without CloudEvents. */
+export interface PlainOption {
+  /**
+   * Sends only the payload and your own headers, not a CloudEvent. The header `content-type: application/json`, which `json` adds,
+   * goes only over HTTP and AMQP. To send it elsewhere, spell it `Content-Type`. Default false.
+   */
+  readonly plain?: boolean | undefined;
+}
+
 const attributeName = /^(?:ce[-_]|cloudEvents[:_])([a-z0-9]+)$/i;
 
 /**
  * Makes the attributes and headers of an effect's event. Headers of the effect that look like attributes become extensions, unless
  * the effect itself sets the attribute: two different values would make the event unreadable.
  */
-export function binaryEvent(effect: Effect, { uriSource = false }: SourceOption = {}): BinaryEvent {
+export function binaryEvent(
+  effect: Effect,
+  { uriSource = false, plain = false }: SourceOption & PlainOption = {},
+): BinaryEvent {
   const { id, type, time, key, payload } = effect;
   const attributes = new Map<string, string>();
   const headers = new Map<string, string>();
   let contentType: string | undefined;
   for (const [name, value] of Object.entries(effect.headers)) {
-    const attribute = attributeName.exec(name)?.[1]?.toLowerCase();
+    const attribute = plain ? undefined : attributeName.exec(name)?.[1]?.toLowerCase();
     if (attribute !== undefined) attributes.set(attribute, value);
     else if (name.toLowerCase() === "content-type") contentType ??= value;
     else headers.set(name, value);
   }
+  if (plain) return { attributes, headers, contentType };
   attributes.set("specversion", "1.0");
   attributes.set("id", id);
   attributes.set("source", uriSource ? uriReference(eventSource(effect)) : eventSource(effect));
@@ -47,6 +60,14 @@ export function binaryEvent(effect: Effect, { uriSource = false }: SourceOption 
   setOrDelete(attributes, "partitionkey", key);
   if (payload !== null) contentType ??= "application/octet-stream";
   return { attributes, headers, contentType };
+}
+
+/** `binaryEvent` for transports that have no content type of their own. A plain message leaves out only the one that `json` has added. */
+export function brokerEvent(effect: Effect, options: SourceOption & PlainOption): BinaryEvent {
+  if (options.plain !== true) return binaryEvent(effect, options);
+  const headers = new Map(Object.entries(effect.headers));
+  if (headers.get("content-type") === "application/json") headers.delete("content-type");
+  return { attributes: new Map(), headers, contentType: undefined };
 }
 
 /** The producer, with the tenant before it, so that the same id of two tenants is not the same event. */

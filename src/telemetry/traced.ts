@@ -12,6 +12,7 @@ import type { BatchHandler, Handler, HandlerContext, MessageHandler } from "../i
 import type { Message } from "../message/message.ts";
 import { systemOf } from "../observe/messaging-system.ts";
 import { reasonOf } from "../observe/reason.ts";
+import type { PlainOption } from "../relay/cloud-event.ts";
 import type { Destination } from "../relay/destination.ts";
 
 type Headers = Readonly<Record<string, string>>;
@@ -62,10 +63,10 @@ const tracedBatch = ({ handleBatch }: BatchHandler): BatchHandler => ({
 
 /**
  * Sends effects in spans that continue their traces. Use it if other instrumentations run in the relay's process: a request without
- * a span of its own would begin a new trace.
+ * a span of its own would begin a new trace. It adds no headers for a destination with `plain`.
  */
 export function tracedDestination(destination: Destination): Destination {
-  const { deliver } = destination;
+  const { deliver, plain = false } = destination as Destination & PlainOption;
   if (deliver === undefined) return destination;
   return {
     ...destination,
@@ -77,7 +78,7 @@ export function tracedDestination(destination: Destination): Destination {
       };
       const span = { kind: SpanKind.PRODUCER, attributes };
       return inSpan(`send ${effect.destination}`, span, traceOf(effect.headers), () =>
-        deliver({ ...effect, headers: { ...effect.headers, ...traceHeaders() } }, given),
+        deliver(plain ? effect : { ...effect, headers: { ...effect.headers, ...traceHeaders() } }, given),
       );
     },
   };

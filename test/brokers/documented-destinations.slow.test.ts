@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer, type AddressInfo } from "node:net";
 import test from "node:test";
 import { createOutbox } from "../../src/outbox/outbox.ts";
 import { postgres } from "../../src/store/postgres.ts";
@@ -48,4 +50,24 @@ test("the destinations of docs/advanced/destinations.md send what was asked for 
   assert.ok(got !== false);
   assert.equal(got.properties.messageId, "mail/1");
   assert.equal(await stream.held(), 1);
+});
+
+test("with those destinations, a scheduled call sends to RabbitMQ while NATS is down", async (t) => {
+  const queue = await testQueue(t);
+  if (queue === undefined) return;
+  const down = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+  await once(down, "listening");
+  t.after(() => void down.close());
+  const database = await exampleDatabase(t);
+  const { pool, schema } = database;
+  const outbox = createOutbox({ store: postgres(pool, { schema }), producer: "shop" });
+  const effects = ["orders", "mails"].map((destination) => ({ id: "1", destination, json: {} }));
+  await inTransaction(pool, (client) => outbox.sendAll(client, effects));
+  const address = `127.0.0.1:${(down.address() as AddressInfo).port}`;
+  const env = {
+    ...{ AMQP_URL: queue.url, QUEUE: queue.queue, NATS_URL: address, SUBJECT: "orders" },
+    KAFKA_BROKER: address,
+    QUEUE_URL: `http://${address}/123456789012/audit.fifo`,
+  };
+  assert.match(await runExample(t, database, "destinations", example + sendDue, env), /^1$/m);
 });

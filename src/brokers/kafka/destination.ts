@@ -2,7 +2,7 @@ import { ignore, InboxError, invalidOption } from "../../errors.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { showValue } from "../../message/show-value.ts";
 import { again, refused, sent, type Answer } from "../../relay/answer.ts";
-import { binaryEvent, type SourceOption } from "../../relay/cloud-event.ts";
+import { brokerEvent, type PlainOption, type SourceOption } from "../../relay/cloud-event.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { overLimit, sendAllFitting } from "../../relay/fit-trace.ts";
@@ -12,13 +12,18 @@ import type { KafkaProducer, OutgoingRecord, SendFailure } from "./kafka-produce
 import { sendInOrder, type Outgoing } from "./send-in-order.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { trueOrFalse, warnOfNames } from "../../options/known-options.ts";
 
-export interface KafkaDestinationOptions extends SourceOption, DeliveryOptions {
+export interface KafkaDestinationOptions extends SourceOption, PlainOption, DeliveryOptions {
   /** `confluentProducer(...)` or `kafkajsProducer(...)`. Use one for each destination. */
   readonly producer: KafkaProducer;
   /** The topic to send to. It must exist. */
   readonly topic: string | ((effect: Effect) => string);
+  /**
+   * Returns the record's key, or `undefined` for none. It chooses the partition, and makes no effect wait for another. Effects with
+   * one `key` keep their order only if their records have one key too. If it throws, the effect goes to quarantine. Default: the effect's `key`.
+   */
+  readonly key?: ((effect: Effect) => string | undefined) | undefined;
 }
 
 // By default, brokers accept 1,048,588 bytes for the records of one partition. A larger record is sent alone.
@@ -35,8 +40,11 @@ export function kafkaDestination(options: KafkaDestinationOptions): Destination 
     ...destinationNames,
     producer: true,
     topic: true,
+    key: true,
     uriSource: true,
+    plain: true,
   });
+  trueOrFalse("plain", options.plain, false);
   const { producer, topic } = options;
   const { maxRequestBytes, connectTimeoutMs } = tuned(options, limits);
   if (typeof producer?.send !== "function" || typeof producer.connect !== "function") {
@@ -45,6 +53,8 @@ export function kafkaDestination(options: KafkaDestinationOptions): Destination 
   if (typeof topic !== "function" && !isTopic(topic)) {
     refuseOption("topic must be the name of a topic, or a function", topic);
   }
+  if (options.key !== undefined && typeof options.key !== "function")
+    refuseOption("key must be a function", options.key);
   const topicOf = (effect: Effect): string => (typeof topic === "function" ? topic(effect) : topic);
 
   async function sendBatch(effects: readonly Effect[]): Promise<readonly (Answer | undefined)[]> {
@@ -80,17 +90,20 @@ export function kafkaDestination(options: KafkaDestinationOptions): Destination 
   };
 }
 
-/** Turns an effect into a record: a CloudEvent, with the effect's key as the record's key. Throws `invalid-effect`. */
-function outgoingRecord(effect: Effect, topic: string, options: SourceOption): OutgoingRecord {
+/** Turns an effect into a record. Throws `invalid-effect`. */
+function outgoingRecord(effect: Effect, topic: string, options: KafkaDestinationOptions): OutgoingRecord {
   if (!isTopic(topic)) {
     throw new InboxError("invalid-effect", `${showValue(topic)} is not a valid name for a topic.`);
   }
-  const event = binaryEvent(effect, options);
+  const event = brokerEvent(effect, options);
   const headers: [string, string][] = [...event.headers];
   for (const [name, value] of event.attributes) headers.push([`ce_${name}`, value]);
   if (event.contentType !== undefined) headers.push(["content-type", event.contentType]);
   const { payload } = effect;
-  const key = effect.key === undefined ? null : Buffer.from(effect.key);
+  const keyText = (options.key ? options.key(effect) : effect.key) ?? null;
+  if (keyText !== null && typeof keyText !== "string")
+    throw new InboxError("invalid-effect", "key must return a string or undefined.");
+  const key = keyText === null ? null : Buffer.from(keyText);
   const value = payload === null ? null : Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
   let bytes = overheadBytes + (key?.byteLength ?? 0) + (value?.byteLength ?? 0);
   for (const [name, text] of headers) bytes += Buffer.byteLength(name) + Buffer.byteLength(text) + 4;

@@ -1,20 +1,25 @@
 import { causes, invalidOption } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { again, refused, sent, type Answer } from "../../relay/answer.ts";
-import { binaryEvent, encodedAttribute, percentEncoded } from "../../relay/cloud-event.ts";
+import { brokerEvent, encodedAttribute, percentEncoded, type PlainOption } from "../../relay/cloud-event.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { overLimit, sendFitting } from "../../relay/fit-trace.ts";
 import { digestId } from "../../relay/wire-id.ts";
-import type { NatsHeaders, NatsPublishClient, NatsPublished } from "./jetstream.ts";
+import type { NatsClosable, NatsHeaders, NatsPublishClient, NatsPublished } from "./jetstream.ts";
 import { checkName } from "./nats-options.ts";
+import { ownConnection } from "./own-connection.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { trueOrFalse, warnOfNames } from "../../options/known-options.ts";
 
-export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeaders> extends DeliveryOptions {
-  /** `jetstream(connection)` of `@nats-io/jetstream`. You close the connection yourself. */
-  readonly jetstream: NatsPublishClient<NoInfer<Headers>>;
+export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeaders>
+  extends PlainOption, DeliveryOptions {
+  /** Connects: `() => connect({ servers })`. The relay calls it when it has an effect and no connection, and closes the connection when it ends. */
+  readonly client?: (() => Promise<NatsClosable>) | undefined;
+  /** With `client`, the function `jetstream` of `@nats-io/jetstream`. Otherwise `jetstream(connection)`, and you close that connection yourself. */
+  readonly jetstream:
+    NatsPublishClient<NoInfer<Headers>> | ((connection: never) => NatsPublishClient<NoInfer<Headers>>);
   /** The function `headers` of the package that you connect with, such as `@nats-io/transport-node`. */
   readonly headers: () => Headers;
   /** The subject to publish to. A stream must store it. */
@@ -35,15 +40,24 @@ export function natsDestination<Headers extends NatsHeaders>(
 ): Destination {
   warnOfNames("natsDestination: ", options, {
     ...destinationNames,
+    client: true,
     jetstream: true,
     headers: true,
     subject: true,
     stream: true,
+    plain: true,
   });
+  const plain = trueOrFalse("plain", options.plain, false);
   const { answerTimeoutMs } = tuned(options, { answerTimeoutMs: 10_000 });
-  const { jetstream, headers, subject, stream } = options;
-  if (typeof jetstream?.publish !== "function") {
-    throw invalidOption("jetstream must be jetstream(connection) of @nats-io/jetstream.");
+  const { client, jetstream: given, headers, subject, stream } = options;
+  const own =
+    typeof client === "function" && typeof given === "function"
+      ? ownConnection(client, answerTimeoutMs)
+      : undefined;
+  if (own === undefined && typeof (given as NatsPublishClient<Headers>)?.publish !== "function") {
+    throw invalidOption(
+      "jetstream must be jetstream(connection) of @nats-io/jetstream. To give the function jetstream itself, set client: () => connect(...).",
+    );
   }
   if (typeof headers !== "function") {
     throw invalidOption("headers must be the function headers of @nats-io/transport-node.");
@@ -54,6 +68,7 @@ export function natsDestination<Headers extends NatsHeaders>(
   return {
     concurrency: 256,
     ...options,
+    ...(own && { close: () => own.close() }),
     async deliver(effect) {
       let target: string;
       try {
@@ -62,10 +77,19 @@ export function natsDestination<Headers extends NatsHeaders>(
       } catch (error) {
         return refused(error);
       }
+      let jetstream: NatsPublishClient<Headers>;
+      try {
+        jetstream =
+          own && typeof given === "function"
+            ? given((await own.open()) as never)
+            : (given as typeof jetstream);
+      } catch (error) {
+        return again(error, { fault: "destination" });
+      }
       return sendFitting(effect, async (fitted) => {
         try {
           const published = await jetstream.publish(target, effect.payload ?? undefined, {
-            headers: addHeaders(headers(), fitted),
+            headers: addHeaders(headers(), fitted, plain),
             // Not the effect's own id: the server compares ids in the whole stream, and drops the second message unseen.
             msgID: digestId(effect),
             timeout: answerTimeoutMs,
@@ -108,8 +132,8 @@ async function wasUnwanted(jetstream: StreamAsker, stream: string): Promise<bool
 const headerName = /^[\x21-\x39\x3b-\x7e]+$/;
 const headerValue = /^[^\s\p{Cc}](?:[^\p{Cc}]*[^\s\p{Cc}])?$/u;
 
-function addHeaders<Headers extends NatsHeaders>(headers: Headers, effect: Effect): Headers {
-  const event = binaryEvent(effect);
+function addHeaders<Headers extends NatsHeaders>(headers: Headers, effect: Effect, plain: boolean): Headers {
+  const event = brokerEvent(effect, { plain });
   for (const [name, value] of event.headers) {
     // Headers of the server itself: they can make it store a message elsewhere, later, or not at all.
     if (!headerName.test(name) || /^nats-/i.test(name)) continue;
@@ -120,6 +144,7 @@ function addHeaders<Headers extends NatsHeaders>(headers: Headers, effect: Effec
   return headers;
 }
 
+const noStream = "No stream takes the subject, its stream has no leader, or JetStream is turned off.";
 // Codes of JetStream: the message, or its headers, are too large.
 const tooLarge = new Set<unknown>([10_054, 10_097]);
 
@@ -138,10 +163,10 @@ function answerOfError(error: unknown, effectChooses: boolean): Answer {
         return again(error, typeof status === "number" && status < 500 ? chosen : { fault: "destination" });
       case "PermissionViolationError":
         return effectChooses ? refused(error) : again(error, { fault: "destination" });
-      // No stream stores this subject, or its stream has no leader at the moment.
+      // The client says "jetstream is not enabled" whenever nobody answers.
       case "NoResponders":
       case "JetStreamNotEnabled":
-        return again(error, chosen);
+        return again(new Error(noStream), chosen);
       case "ClosedConnectionError":
       case "DrainingConnectionError":
         return again(error, { fault: "destination" });

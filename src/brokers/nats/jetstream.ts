@@ -107,6 +107,12 @@ export interface NatsPublishClient<Headers extends NatsHeaders> {
   ): Promise<{ readonly streams: { info(stream: string): Promise<StreamInfo> } }>;
 }
 
+/** What the destination uses of a `NatsConnection`. */
+export interface NatsClosable {
+  isClosed(): boolean;
+  close(): Promise<void>;
+}
+
 /** What the destination uses of `MsgHdrs`. */
 export interface NatsHeaders {
   set(name: string, value: string): void;

@@ -1,5 +1,6 @@
-import { warnOfNames } from "../../options/known-options.ts";
+import { trueOrFalse, warnOfNames } from "../../options/known-options.ts";
 import { again, isSent, refused, sent, type Answer } from "../../relay/answer.ts";
+import type { PlainOption } from "../../relay/cloud-event.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
@@ -13,7 +14,7 @@ import { outgoingMessage, type OutgoingMessage } from "./outgoing-message.ts";
 import { once } from "./subscription-api.ts";
 
 /** The options of `pubsubDestination`. */
-export interface PubsubDestinationOptions extends DeliveryOptions {
+export interface PubsubDestinationOptions extends PlainOption, DeliveryOptions {
   /** `new PubSub()` of `@google-cloud/pubsub`. If the order of a key matters, give it the `apiEndpoint` of one region. */
   readonly client: PubsubClient;
   /** An existing topic, such as `orders` or `projects/shop/topics/orders`. */
@@ -25,7 +26,7 @@ interface Item extends OutgoingMessage {
 }
 
 /** One call of `deliverBatch`. */
-interface Batch {
+interface Batch extends PlainOption {
   readonly publisher: Publisher;
   readonly answers: Map<Effect, Answer>;
   readonly signal: AbortSignal;
@@ -41,7 +42,13 @@ const maxRequestBytes = 9_000_000;
  * later effect with this key is published before the failed one. Throws `invalid-option`.
  */
 export function pubsubDestination(options: PubsubDestinationOptions): Destination {
-  warnOfNames("pubsubDestination: ", options, { ...destinationNames, client: true, topic: true });
+  warnOfNames("pubsubDestination: ", options, {
+    ...destinationNames,
+    client: true,
+    topic: true,
+    plain: true,
+  });
+  const plain = trueOrFalse("plain", options.plain, false);
   const { client, topic, timeoutMs = 30_000 } = options;
   checkResource(client, "topic", topic);
   let connecting: Promise<Publisher> | undefined;
@@ -56,7 +63,7 @@ export function pubsubDestination(options: PubsubDestinationOptions): Destinatio
         connecting = undefined;
         return effects.map(() => again(error, { fault: "destination" }));
       }
-      const batch: Batch = { publisher, answers: new Map(), signal, timeoutMs };
+      const batch: Batch = { publisher, answers: new Map(), signal, timeoutMs, plain };
       // All messages of one request must have the same ordering key.
       const byKey = groupBy(effects, ({ key }) => key);
       await inParallel([...byKey.values()], maxRequests, (list) => publishInOrder(batch, list));
@@ -82,7 +89,7 @@ async function publishInOrder(batch: Batch, effects: readonly Effect[]): Promise
   for (const effect of effects) {
     let item: Item;
     try {
-      item = { ...fitTrace(effect, outgoingMessage), effect };
+      item = { ...fitTrace(effect, (one) => outgoingMessage(one, batch)), effect };
     } catch (error) {
       if (effect.key !== undefined && !(await flush())) return;
       batch.answers.set(effect, refused(error));

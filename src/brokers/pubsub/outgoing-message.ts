@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
-import { binaryEvent, encodedAttribute } from "../../relay/cloud-event.ts";
+import { brokerEvent, encodedAttribute, type PlainOption } from "../../relay/cloud-event.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { digestId } from "../../relay/wire-id.ts";
 import { idAttribute } from "./pubsub-format.ts";
@@ -27,10 +27,10 @@ const framingBytes = 16;
  * Turns an effect into a CloudEvent in binary mode. Its key becomes the ordering key, and its digest the attribute `id`. Throws
  * `invalid-effect` if Pub/Sub cannot carry it.
  */
-export function outgoingMessage(effect: Effect): OutgoingMessage {
+export function outgoingMessage(effect: Effect, { plain = false }: PlainOption = {}): OutgoingMessage {
   const data = effect.payload ?? new Uint8Array();
   const orderingKey = orderingKeyOf(effect);
-  const attributes = attributesOf(effect);
+  const attributes = attributesOf(effect, plain);
   if (attributes.size > maxAttributes)
     throw cannotSend(`at most ${maxAttributes} attributes, and this message has ${attributes.size}`);
   let bytes = data.length + Buffer.byteLength(orderingKey) + framingBytes;
@@ -46,12 +46,13 @@ export function outgoingMessage(effect: Effect): OutgoingMessage {
   return { message: { data, attributes: Object.fromEntries(attributes), orderingKey }, bytes };
 }
 
-function attributesOf(effect: Effect): ReadonlyMap<string, string> {
-  const { attributes, headers, contentType } = binaryEvent(effect);
+function attributesOf(effect: Effect, plain: boolean): ReadonlyMap<string, string> {
+  const { attributes, headers, contentType } = brokerEvent(effect, { plain });
   // A handler may pass on the headers of its message. Their id is not this effect's, and Pub/Sub reserves names with "goog".
   const texts = new Map(
-    [...headers].filter(([name]) => name.toLowerCase() !== idAttribute && !/^goog/i.test(name)),
+    [...headers].filter(([name]) => (plain || name.toLowerCase() !== idAttribute) && !/^goog/i.test(name)),
   );
+  if (plain) return texts;
   for (const [name, value] of attributes) texts.set(`ce-${name}`, encodedAttribute(name, value));
   // The ordering key carries the key too, so a long key is no reason to refuse the effect.
   if ((texts.get("ce-partitionkey")?.length ?? 0) > maxValueBytes) texts.delete("ce-partitionkey");

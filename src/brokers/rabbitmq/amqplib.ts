@@ -62,6 +62,7 @@ export interface AmqplibConfirmChannel extends AmqplibClosable {
 
 /** A published message that the broker returned, because it could route it to no queue. */
 export interface AmqplibReturn {
+  readonly content?: unknown;
   readonly fields: object;
   readonly properties: object;
 }

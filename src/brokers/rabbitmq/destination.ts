@@ -1,7 +1,7 @@
 import { invalidOption } from "../../errors.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { refused } from "../../relay/answer.ts";
-import type { SourceOption } from "../../relay/cloud-event.ts";
+import type { PlainOption, SourceOption } from "../../relay/cloud-event.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { fitTrace, sendFitting } from "../../relay/fit-trace.ts";
@@ -17,7 +17,7 @@ import { trueOrFalse, warnOfNames, warnOfOption } from "../../options/known-opti
 
 type Target = string | ((effect: Effect) => string);
 
-export interface RabbitmqDestinationOptions extends SourceOption, DeliveryOptions {
+export interface RabbitmqDestinationOptions extends SourceOption, PlainOption, DeliveryOptions {
   /**
    * Connects with `amqplib`: `() => connect(url)`. Set credentials, TLS and heartbeat there. The relay closes the connection
    * when it ends.
@@ -36,7 +36,7 @@ export interface RabbitmqDestinationOptions extends SourceOption, DeliveryOption
   readonly mandatory?: boolean | undefined;
   /**
    * AMQP properties, or a function that returns them for each effect: `correlationId`, `replyTo`, `priority`, `expiration` in
-   * milliseconds, `appId` and `contentEncoding`. Default: none.
+   * milliseconds, `appId`, `contentEncoding` and `messageId`. Default: none.
    */
   readonly properties?: RabbitmqProperties | ((effect: Effect) => RabbitmqProperties) | undefined;
 }
@@ -56,6 +56,7 @@ export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destin
     mandatory: true,
     properties: true,
     uriSource: true,
+    plain: true,
   });
   const { connectTimeoutMs } = tuned(options, { connectTimeoutMs: 10_000 });
   const { client, queue, exchange, routingKey = "", properties = {} } = options;
@@ -72,7 +73,10 @@ export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destin
     warnOfOption(
       "mandatory: false needs an exchange. It is ignored, because a queue that you name must exist.",
     );
-  if (typeof properties !== "function") wireProperties(properties);
+  const plain = trueOrFalse("plain", options.plain, false);
+  // A receiver that compares ids would drop every message but the first.
+  if (typeof properties !== "function" && wireProperties(properties).messageId !== undefined && !plain)
+    throw invalidOption("properties.messageId would give all messages one id. Make properties a function.");
   const effectChooses = {
     exchange: typeof exchange === "function",
     route: [queue, exchange, routingKey].some((target) => typeof target === "function"),
@@ -90,7 +94,7 @@ export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destin
   return {
     concurrency: 256,
     ...options,
-    sendsIdAsKey: true,
+    sendsIdAsKey: !plain,
     async deliver(effect) {
       try {
         const envelope = envelopeOf(effect);

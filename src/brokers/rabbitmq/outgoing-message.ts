@@ -1,7 +1,7 @@
 import { InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { isLongerThan } from "../../message/text-rules.ts";
-import { binaryEvent, type SourceOption } from "../../relay/cloud-event.ts";
+import { binaryEvent, type PlainOption, type SourceOption } from "../../relay/cloud-event.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { wireId } from "../../relay/wire-id.ts";
 import type { WireProperties } from "./properties.ts";
@@ -16,7 +16,6 @@ export interface Envelope extends WireProperties {
 /** A message to publish. */
 export interface OutgoingMessage extends Envelope {
   readonly body: Buffer;
-  readonly messageId: string;
   readonly contentType: string | undefined;
   readonly type: string | undefined;
   /** In seconds since 1970. */
@@ -40,11 +39,12 @@ const brokerHeader =
 export function outgoingMessage(
   effect: Effect,
   { exchange, routingKey, mandatory = true, ...properties }: Envelope,
-  options: SourceOption,
+  options: SourceOption & PlainOption,
 ): OutgoingMessage {
   checkShort("The exchange", exchange);
   checkShort("The routing key", routingKey);
-  const { payload, type, time } = effect;
+  const { payload } = effect;
+  const { type, time }: Partial<Effect> = options.plain ? {} : effect;
   const { attributes, headers: own, contentType } = binaryEvent(effect, options);
   const headers = [
     ...[...own].filter(([name]) => !brokerHeader.test(name)),
@@ -58,7 +58,7 @@ export function outgoingMessage(
     // The default exchange has no subscribers. If it cannot route a message, a queue is missing.
     mandatory: mandatory || exchange === "",
     body: payload === null ? Buffer.alloc(0) : asBuffer(payload),
-    messageId: wireId(effect, isShort),
+    messageId: properties.messageId ?? (options.plain ? undefined : wireId(effect, isShort)),
     contentType: contentType !== undefined && isShort(contentType) ? contentType : undefined,
     type: type !== undefined && isShort(type) ? type : undefined,
     timestamp: time === undefined || time.getTime() < 0 ? undefined : Math.floor(time.getTime() / 1_000),

@@ -17,6 +17,8 @@ export interface RabbitmqProperties {
   readonly appId?: string | undefined;
   /** How you have encoded the payload, such as `gzip`. */
   readonly contentEncoding?: string | undefined;
+  /** The message's id. Default: the idempotency key, or none with `plain`. Without `plain`, only a function may set it. */
+  readonly messageId?: string | undefined;
 }
 
 /** The properties as AMQP carries them. */
@@ -36,13 +38,14 @@ export function wireProperties(given: RabbitmqProperties): WireProperties {
     expiration: true,
     appId: true,
     contentEncoding: true,
+    messageId: true,
   });
   if (given instanceof Promise) {
     given.catch(ignore);
     throw invalidOption("properties must return an object, not a promise.");
   }
-  const { correlationId, replyTo, priority, expiration, appId, contentEncoding } = given;
-  const texts = { correlationId, replyTo, appId, contentEncoding };
+  const { correlationId, replyTo, priority, expiration, appId, contentEncoding, messageId } = given;
+  const texts = { correlationId, replyTo, appId, contentEncoding, messageId };
   for (const [name, text] of Object.entries(texts)) {
     if (text === undefined || (typeof text === "string" && !isLongerThan(text, 255))) continue;
     // The value may come from a payload, so the error does not show it.

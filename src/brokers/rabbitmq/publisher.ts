@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { ignore } from "../../errors.ts";
 import { again, refused, sent, unproven, type Answer } from "../../relay/answer.ts";
 import { overLimit } from "../../relay/fit-trace.ts";
@@ -139,18 +140,33 @@ const frameMaxOf = (channel: object): number =>
 const nacked = (): Answer =>
   unproven(again(new Error("The broker could not store the message."), { fault: "destination" }));
 
-/** Finds the message that the broker returned. Equal ones come back in the order of publishing. */
-function markReturned(inFlight: ReadonlySet<InFlight>, { fields, properties }: AmqplibReturn): void {
+/**
+ * Finds the message that the broker returned. Equal ones come back in the order of publishing. A plain message has no id, so its
+ * content must tell. In doubt, all that may be meant count as returned, because a message that wrongly counts as sent is lost.
+ */
+function markReturned(inFlight: ReadonlySet<InFlight>, { fields, properties, content }: AmqplibReturn): void {
   const { exchange = "", routingKey = "", replyText = "" } = fields as Record<string, string>;
-  const { messageId } = properties as { messageId?: unknown };
-  for (const entry of inFlight) {
-    const { message } = entry;
-    if (entry.returned !== undefined || message.messageId !== messageId) continue;
-    if (message.exchange !== exchange || message.routingKey !== routingKey) continue;
+  const { messageId, correlationId, headers } = properties as Partial<OutgoingMessage>;
+  const meant = [...inFlight].filter(
+    ({ returned, message }) =>
+      returned === undefined &&
+      isSameId(message.messageId, messageId) &&
+      message.exchange === exchange &&
+      message.routingKey === routingKey,
+  );
+  const equal = meant.find(({ message }) =>
+    isDeepStrictEqual(
+      [message.body, message.headers, message.correlationId],
+      [content, { ...headers }, correlationId],
+    ),
+  );
+  for (const entry of equal ? [equal] : meant) {
     const target = `exchange ${JSON.stringify(exchange)}, routing key ${JSON.stringify(routingKey)}`;
     const advice =
       exchange === "" ? "" : " Bind a queue, or set mandatory: false if this event may have no subscriber.";
     entry.returned = `The broker could not route it to a queue: ${replyText} (${target}).${advice}`;
-    return;
   }
 }
+
+/** A lone surrogate comes back as U+FFFD. */
+const isSameId = (sent = "", returned = ""): boolean => Buffer.from(sent).toString() === returned;

@@ -1,4 +1,5 @@
 import { again, isSent, refused, sent, unproven, type Answer } from "../../relay/answer.ts";
+import type { PlainOption } from "../../relay/cloud-event.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { fitTrace, overLimit, sendAllFitting } from "../../relay/fit-trace.ts";
@@ -10,9 +11,9 @@ import { sqsEntry, type SizedEntry } from "./sqs-entry.ts";
 import { checkQueue } from "./sqs-options.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { trueOrFalse, warnOfNames } from "../../options/known-options.ts";
 
-export interface SqsDestinationOptions extends DeliveryOptions {
+export interface SqsDestinationOptions extends PlainOption, DeliveryOptions {
   /** An `SQSClient` of `@aws-sdk/client-sqs`. You close it yourself. */
   readonly client: SqsClient;
   /** The URL of the queue. If it ends in `.fifo`, the effect's key becomes the message group. */
@@ -40,7 +41,13 @@ const mostEntries = 10;
  * key, one message is sent at a time. Throws `invalid-option`.
  */
 export function sqsDestination(options: SqsDestinationOptions): Destination {
-  warnOfNames("sqsDestination: ", options, { ...destinationNames, client: true, queueUrl: true });
+  warnOfNames("sqsDestination: ", options, {
+    ...destinationNames,
+    client: true,
+    queueUrl: true,
+    plain: true,
+  });
+  trueOrFalse("plain", options.plain, false);
   const { requests, requestBytes } = tuned<SendLimits>(options, { requests: 8, requestBytes: 262_144 });
   const { client, queueUrl } = options;
   const fifo = isFifoName(checkQueue(client, queueUrl));
@@ -50,7 +57,7 @@ export function sqsDestination(options: SqsDestinationOptions): Destination {
     effects: readonly Effect[],
     signal: AbortSignal,
   ): Promise<readonly (Answer | undefined)[]> {
-    const { answers, items } = prepare(effects, fifo);
+    const { answers, items } = prepare(effects, fifo, options);
     const api = await (connecting ??= connectSqs(client, queueUrl));
     const keys = new GroupOrder<Item>();
     const ready = items.filter((item) => keys.enter(item));
@@ -80,6 +87,7 @@ export function sqsDestination(options: SqsDestinationOptions): Destination {
 function prepare(
   effects: readonly Effect[],
   fifo: boolean,
+  options: PlainOption,
 ): { readonly answers: (Answer | undefined)[]; readonly items: readonly Item[] } {
   const answers: (Answer | undefined)[] = effects.map(() => undefined);
   const items: Item[] = [];
@@ -88,7 +96,7 @@ function prepare(
     const { key: group } = effect;
     if (group !== undefined && failedKeys.has(group)) continue;
     try {
-      items.push({ ...fitTrace(effect, (one) => sqsEntry(one, fifo)), index, group });
+      items.push({ ...fitTrace(effect, (one) => sqsEntry(one, fifo, options)), index, group });
     } catch (error) {
       answers[index] = refused(error);
       failedKeys.add(group);

@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { decodeUtf8 } from "../../message/utf8.ts";
-import { binaryEvent, encodedAttribute, percentEncoded } from "../../relay/cloud-event.ts";
+import { brokerEvent, encodedAttribute, percentEncoded, type PlainOption } from "../../relay/cloud-event.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { digestId } from "../../relay/wire-id.ts";
 
@@ -36,9 +36,9 @@ const notWritable = /[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]/;
  * Turns an effect into an SQS message: a CloudEvent with its attributes in message attributes. In a FIFO queue, its key
  * becomes the group, and its digest the deduplication id. Throws `invalid-effect` if SQS cannot carry it.
  */
-export function sqsEntry(effect: Effect, fifo: boolean): SizedEntry {
+export function sqsEntry(effect: Effect, fifo: boolean, options: PlainOption = {}): SizedEntry {
   const MessageBody = bodyOf(effect);
-  const attributes = attributesOf(effect);
+  const attributes = attributesOf(effect, options);
   let bytes = Buffer.byteLength(MessageBody);
   for (const [name, value] of attributes) bytes += name.length + "String".length + Buffer.byteLength(value);
   if (bytes > mostBytes) {
@@ -62,8 +62,8 @@ function bodyOf({ payload }: Effect): string {
   return body;
 }
 
-function attributesOf(effect: Effect): ReadonlyMap<string, string> {
-  const { attributes, headers, contentType } = binaryEvent(effect);
+function attributesOf(effect: Effect, { plain }: PlainOption): ReadonlyMap<string, string> {
+  const { attributes, headers, contentType } = brokerEvent(effect, { plain });
   const texts = new Map<string, string>();
   const add = (name: string, text: string): void => {
     if (text !== "") texts.set(name, notWritable.test(text) ? percentEncoded(text) : text);

@@ -111,7 +111,11 @@ function consuming(open: OpenChannel): AmqplibChannel {
 
 async function publishing(open: OpenChannel): Promise<AmqplibConfirmChannel> {
   const { inner } = open;
-  inner.on("basic.return", (message) => open.emit("return", { fields: message, properties: message }));
+  if ("_onHeader" in inner) keepBodies(inner);
+  inner.on("basic.return", (message) => {
+    const { [kept]: properties = message, body } = message as { [kept]?: object; body?: unknown };
+    open.emit("return", { fields: message, properties, content: body });
+  });
   await inner.confirmSelect();
   const publish: AmqplibConfirmChannel["publish"] = (...[exchange, routingKey, body, options, confirmed]) => {
     inner.basicPublish({ exchange, routingKey, ...options, durable: true }, body).then(

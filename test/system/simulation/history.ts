@@ -147,6 +147,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       sentHistory: false,
       sendsWebhooks: false,
       deadLetters: false,
+      plainNats: false,
     };
     return { seed, release, setup: { ...setup, ...newer, ...kept.setup }, steps };
   }

@@ -57,6 +57,8 @@ export interface Setup {
   readonly sendsWebhooks?: boolean;
   /** How long a call of a destination may take. */
   readonly callTimeoutMs: number;
+  /** Whether a function as destination first passes each effect through a plain `natsDestination`. */
+  readonly plainNats?: boolean;
   /** Whether `acceptFrom` keeps a copy of the queue `orders`. */
   readonly archive: boolean;
   /** Whether messages of different ways have the same keys. */
@@ -195,6 +197,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     sendsWebhooks: chance("sendsWebhooks", 0.4) && destinations === "http" && (from ?? release) === "src",
     // A job runs in the simulation's own process. On a busy machine, none of its calls would end in 400 ms.
     callTimeoutMs: chance("callTimeoutMs", 0.5) && relay === "service" ? 400 : 3_600_000,
+    plainNats: chance("plainNats", 0.4) && destinations === "function" && (from ?? release) === "src",
     archive: chance("archive", 0.3) && tenants.length === 0,
     decodesJson: declared && (from ?? release) === "src" && chance("decodesJson", 0.3),
     sharedKeys: chance("sharedKeys", 0.6) && (from === undefined || since040),

@@ -76,6 +76,14 @@ export const features = {
       ownCases: ["stripe,repair,erasure", "source,many-schemas,payload-keys,repair"],
     },
   },
+  wire: {
+    "usual-wire": {},
+    "plain-nats": {
+      since: "0.12.0",
+      needs: ["effects"],
+      ownCases: ["stripe,resend", "source,failing-destination"],
+    },
+  },
   values: {
     "plain-values": {},
     "decode-json-values": { route: { decodeJsonValues: true }, since: "0.9.0" },

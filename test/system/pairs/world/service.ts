@@ -14,7 +14,8 @@ import {
   type RouteContext,
   type Source,
 } from "transactional-inbox";
-import type { Effect } from "transactional-inbox/relay";
+import { natsDestination, type DeliveryContext, type Effect } from "transactional-inbox/relay";
+import { throughPlainNats } from "../../plain-nats.ts";
 import { customerWebhooks } from "./customer.ts";
 import { eraseFromHandler } from "./erasures.ts";
 import { callMs } from "./gate.ts";
@@ -94,7 +95,10 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
     destinations: {
       ...(world.has("effects") && {
         [destination]: {
-          deliver: (effect: Effect) => receive(world, effect),
+          deliver: world.has("plain-nats")
+            ? async (effect: Effect, context: DeliveryContext) =>
+                receive(world, await throughPlainNats(natsDestination, effect, context))
+            : (effect: Effect) => receive(world, effect),
           ...(world.has("sent-history", "resend") && { history: "30d" }),
         },
         ...(world.has("renewal") && { customers: customerWebhooks(world.journal) }),

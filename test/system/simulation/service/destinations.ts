@@ -1,5 +1,6 @@
 import { request, type IncomingMessage } from "node:http";
 import type { Answer, Effect, RelayOptions } from "transactional-inbox/relay";
+import { throughPlainNats } from "../../plain-nats.ts";
 import { destinationNames, now, rateLimit, retryOf, type Report, type Start } from "../protocol.ts";
 import type { Product } from "../release.ts";
 
@@ -20,7 +21,8 @@ export function destinationsOf(
   const headers = { "x-process": String(start.process) };
 
   async function deliver(effect: Effect, { signal }: { readonly signal: AbortSignal }): Promise<Answer> {
-    const { destination, tenant, digest, payload } = effect;
+    const { destination, tenant, digest, payload } =
+      setup.plainNats === true ? await throughPlainNats(relay.natsDestination, effect, { signal }) : effect;
     report({ kind: "called", destination, tenant, at: now() });
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const how = { method: "POST", signal, headers: { ...headers, "idempotency-key": digest } };
