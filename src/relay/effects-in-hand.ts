@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { codeOf } from "../errors.ts";
 import { publish } from "../observe/events.ts";
 import { causeName, type RetryLimit } from "../queue/retry-limit.ts";
 import type { SlotLeases } from "../queue/slot-leases.ts";
@@ -145,7 +146,7 @@ export class EffectsInHand {
       const fail = (): Consequence => pause.failed(tried, answer, { startedAt, now });
       const isSpared = !settings.retry.hasStatedAttempts && pause.isOutage(tried, answer, now);
       const { counts: isBlamed, pausedForMs } = fail();
-      const counts = isBlamed && !isSpared;
+      const counts = isBlamed && !isSpared && codeOf(answer.error) !== "provider-missing";
       memory.failed(recipient, answer.pauseMs !== undefined, fail);
       this.conclude(taken, verdictOf(taken, { answer, tookMs, counts }, settings), answer.error);
       if (pausedForMs !== undefined) record.paused(pausedForMs, answer.error, recipient?.name);

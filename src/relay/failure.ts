@@ -18,6 +18,7 @@ const neverArrived = new Set([
   "ERR_TLS_CERT_ALTNAME_INVALID",
   "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
   "ERR_SSL_WRONG_VERSION_NUMBER",
+  "provider-missing",
 ]);
 
 /** The effect may have arrived, but the answer did not. */

@@ -1,5 +1,5 @@
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
-import { ignore, InboxError } from "../../errors.ts";
+import { codeOf, ignore, InboxError } from "../../errors.ts";
 import type { InboxOptions } from "../../inbox/options.ts";
 import type { Run, RunOptions } from "../../inbox/run/run.ts";
 import { quarantine } from "../../inbox/handler.ts";
@@ -163,7 +163,7 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
     const own = { ...options, store: home ? await tenantPathOf(store) : store };
     const onKnown = guard ? undefined : (digest: string): void => void counter.knownEffects.add(digest);
     const inbox = basis.createInbox(
-      inboxOptionsFor(own, target, { handlerVersion, guard, onKnown, repaired }),
+      inboxOptionsFor(own, target, { handlerVersion, guard, onKnown, repaired, watch }),
     );
     const recalled = await recall(store, target, { home, idTime: options.inbox?.idTime, basis });
     const { choose: byPolicy, warnings, doubt, originals } = recalled;
@@ -260,6 +260,7 @@ interface InboxParts {
   readonly handlerVersion: string;
   readonly guard: EffectGuard | undefined;
   readonly onKnown: OnKnownEffect | undefined;
+  readonly watch: EffectsWatch;
   /** The payloads that were repaired for the original consumer, by the digest of their id. */
   readonly repaired: ReadonlyMap<string, readonly Fingerprint[]>;
 }
@@ -267,7 +268,7 @@ interface InboxParts {
 function inboxOptionsFor(
   { store, inbox }: ReplayOptions,
   { consumer }: ReplayTarget,
-  { handlerVersion, guard, onKnown, repaired }: InboxParts,
+  { handlerVersion, guard, onKnown, repaired, watch }: InboxParts,
 ): InboxOptions {
   const inner = guard?.around ?? inbox?.around;
   const wasRepaired = (message: Message): boolean =>
@@ -290,11 +291,13 @@ function inboxOptionsFor(
     formerConsumer: undefined,
     handlerVersion,
     around,
-    // A refused effect is not the message's fault, so it does not count as an attempt.
-    classifyError: (error) =>
-      error instanceof InboxError && error.code === "effect-refused"
-        ? "environment"
-        : inbox?.classifyError?.(error),
+    classifyError(error) {
+      // Without its provider, the handler would be tried forever.
+      if (codeOf(error) === "provider-missing") watch.refused(error as InboxError);
+      // A refused effect is not the message's fault, so it does not count as an attempt.
+      if (error instanceof InboxError && error.code === "effect-refused") return "environment";
+      return inbox?.classifyError?.(error);
+    },
   };
 }
 
