@@ -47,7 +47,7 @@ const retryable = {
   "handler-missing":
     "Another release has stored the message for a handler, and this one ignores its type. The message waits, and uses up no attempt.",
   "provider-missing":
-    "A function of yours called the result of injected(…), which only a route or byType can do. The message waits, and uses up no attempt.",
+    "The result of injected(…) was called without NestJS or without its context, or its provider is missing. The message or effect waits, and uses up no attempt.",
   "source-failed": "The source ended with an error. The cause says which.",
 };
 

@@ -1,6 +1,7 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { InboxError } from "../errors.ts";
+import { InboxError, invalidOption } from "../errors.ts";
 import type { EffectCheck } from "../inbox/handlers/handler-outbox.ts";
+import { injectionOf, needsProvider } from "../inbox/handlers/injection.ts";
 import { describeIssues } from "../message/schema.ts";
 import { showValue } from "../message/show-value.ts";
 import type { RelayOptions } from "../relay/create-relay.ts";
@@ -31,6 +32,8 @@ export async function openDestinations(
 }
 
 async function destinationOf(given: DestinationDefinition, setup: Setup): Promise<Destinations[string]> {
+  const needed = [given, ...(Object.values(given) as unknown[])].map(injectionOf).find(Boolean);
+  if (needed !== undefined) throw invalidOption(needsProvider(needed.name, "destination"));
   if (typeof given === "function") return given;
   // A declared relay reads the result of `deliver` as it reads that of a bare function.
   const made = "via" in given ? await given.via(setup) : (given as Destination);

@@ -8,17 +8,19 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { setTimeout } from "node:timers/promises";
 import { stoppingResponse } from "../service/entrance.ts";
 import { toNodeListener } from "../webhooks/hosts/node-listener.ts";
-import { definitionOf, type Consumer } from "../consumer/define-consumer.ts";
+import type { Consumer } from "../consumer/define-consumer.ts";
 import type { ConsumerChanges } from "../consumer/definition.ts";
 import type { Addressed } from "../consumer/destination-definition.ts";
-import { ignore, invalidOption } from "../errors.ts";
+import { ignore } from "../errors.ts";
+import type { MessageHandler } from "../inbox/handler.ts";
+import type { Provide, ProviderMethod } from "../inbox/handlers/injection.ts";
 import { createLog, textForAll, type Log } from "../observe/log.ts";
 import { trueOrFalse } from "../options/known-options.ts";
 import type { Service } from "../service/service.ts";
 import { delayAfter } from "../util/back-off.ts";
 import { watchForgottenOrm } from "./forgotten-orm.ts";
 import { nestLogger, restarts } from "./inboxes.ts";
-import { bindRoutes, providedBy, type Providers } from "./injected.ts";
+import { atCall, bindProviders, declaredBy, providedBy, type Providers } from "./injected.ts";
 
 /** The consumer, and what the application replaces in it, such as `pool`, `orm` and `around`. */
 export interface ConsumerModuleOptions extends ConsumerChanges {
@@ -40,6 +42,7 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
   readonly #findOrm: () => object | undefined;
   readonly #stopping = new AbortController();
   readonly #requests = new Set<Promise<Response>>();
+  #handlers = new WeakMap<ProviderMethod, MessageHandler>();
   #consumer: Consumer<Name, Effects> | undefined;
   #log!: Log;
   #service: Service | undefined;
@@ -51,12 +54,19 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
     this.#findOrm = findOrm;
   }
 
-  /** The consumer with the application's providers, pool and ORM. Use it in place of the one that you import. */
+  /**
+   * The consumer with the application's providers, pool and ORM. Use it in place of the one that you import. It works before `init()`.
+   * Give it no message in a constructor or a factory, because the provider of the handler may not exist yet.
+   */
   get consumer(): Consumer<Name, Effects> {
     if (this.#consumer !== undefined) return this.#consumer;
-    throw invalidOption(
-      "The consumer is not ready in a constructor. Use it in a method, or in onModuleInit.",
-    );
+    const { consumer, run: _, orm, ...changes } = this.#options;
+    const declared = declaredBy(consumer);
+    const logger = changes.logger ?? declared.logger ?? nestLogger();
+    this.#log = createLog(logger);
+    const own = bindProviders(consumer, atCall(providedBy(this.#app)), atCall(this.#handlerFor));
+    const changed = own.with({ ...changes, logger, orm: orm === false ? undefined : orm });
+    return (this.#consumer = changed as Consumer<Name, Effects>);
   }
 
   /** Answers a request to a route's webhook. Give it a controller's `@Req()` and `@Res()`, and create the application with `rawBody: true`. */
@@ -79,20 +89,12 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
     return { [key]: { status: status as "up", routes } };
   }
 
-  /** Gives the handlers their providers, which all exist by now. */
+  /** Checks the consumer and its providers, which all exist by now. */
   onModuleInit(): void {
-    const { consumer, run: _, orm, ...changes } = this.#options;
-    const provide = providedBy(this.#app);
-    // The first call checks the consumer and its providers.
-    const declared = definitionOf(bindRoutes(consumer, provide));
-    const logger = changes.logger ?? declared.logger ?? nestLogger();
-    const log = (this.#log = createLog(logger));
-    const forgotten = (orm ?? declared.orm) === undefined ? this.#findOrm() : undefined;
-    this.#consumer = bindRoutes(consumer as Consumer<Name, Effects>, (wanted) =>
-      forgotten === undefined
-        ? provide(wanted)
-        : watchForgottenOrm(provide(wanted), { orm: forgotten, name: wanted.name, log }),
-    ).with({ ...changes, logger, orm: orm === false ? undefined : orm });
+    void this.consumer;
+    // An earlier call may have found a provider that was not ready.
+    this.#handlers = new WeakMap();
+    bindProviders(this.#options.consumer, providedBy(this.#app), this.#handlerFor);
   }
 
   /** Starts the consumer. If an option is wrong or the database is away, the application does not start. */
@@ -112,6 +114,18 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
   async onApplicationShutdown(): Promise<void> {
     await this.#consumer?.close();
   }
+
+  readonly #handlerFor: Provide = (wanted) => {
+    const known = this.#handlers.get(wanted);
+    if (known !== undefined) return known;
+    const { consumer, orm } = this.#options;
+    const method = providedBy(this.#app)(wanted);
+    const forgotten = (orm ?? declaredBy(consumer).orm) === undefined ? this.#findOrm() : undefined;
+    const watch = forgotten && { orm: forgotten, name: wanted.name, log: this.#log };
+    const handler = watch ? watchForgottenOrm(method, watch) : method;
+    this.#handlers.set(wanted, handler);
+    return handler;
+  };
 
   async #start(): Promise<Service> {
     return (this.#service = await this.consumer.start({ port: false, signals: false }));

@@ -37,7 +37,7 @@ export function watchForgottenOrm(
   { orm, name, log }: { readonly orm: object; readonly name: string; readonly log: Log },
 ): MessageHandler {
   const kind = kindOf(orm)!;
-  log.warn(
+  log.warnOnce(
     `What ${name} changes through ${kind.name} does not commit with its message, and can be applied twice. ${advice}`,
   );
   try {

@@ -1,15 +1,18 @@
 import type { ModuleRef } from "@nestjs/core";
 import { definitionOf, isConsumer, type Consumer } from "../consumer/define-consumer.ts";
-import type { ConsumerChanges } from "../consumer/definition.ts";
-import type { Addressed } from "../consumer/destination-definition.ts";
+import type { ConsumerChanges, ConsumerDefinition } from "../consumer/definition.ts";
+import type { Addressed, MadeDestination } from "../consumer/destination-definition.ts";
 import { InboxError, invalidOption } from "../errors.ts";
-import type { MessageHandler } from "../inbox/handler.ts";
-import { bound, standIn, type Provide } from "../inbox/handlers/injection.ts";
+import type { Handler, MessageHandler } from "../inbox/handler.ts";
+import { bound, injectionOf, providers, standIn, type Provide } from "../inbox/handlers/injection.ts";
 
 /** A NestJS application, a testing module or a `ModuleRef`. */
 export type Providers = Pick<ModuleRef, "get">;
 
-/** Makes a provider's method the handler of a route, or of a type in `byType`: `injected(Payments, "credit")`. Throws `invalid-option`. */
+/**
+ * Makes a provider's method a handler, or a destination's `deliver` or `via`: `injected(Payments, "credit")`. Throws `invalid-option`.
+ * A wrapper may call a handler or `deliver`, and must pass on its context, or a copy such as `{ ...context }`.
+ */
 export function injected<
   Provider extends Record<Method, (message: never, context: never) => unknown>,
   Method extends keyof Provider & string,
@@ -21,26 +24,80 @@ export function injected<
   return standIn({ name: `${type.name}.${method}`, type, method }) as unknown as Provider[Method];
 }
 
-/** Returns a second consumer whose `injected` handlers call the providers of `app`, for a test or a command. Throws `invalid-option`. */
+/** Returns a second consumer whose `injected` functions call the providers of `app`, for a test or a command. Throws `invalid-option`. */
 export const withProviders = <Name extends string, Effects extends Addressed = Addressed>(
   consumer: Consumer<Name, Effects>,
   app: Providers,
-): Consumer<Name, Effects> => bindRoutes(consumer, providedBy(app));
+): Consumer<Name, Effects> => bindProviders(consumer, providedBy(app));
 
-/** Returns a second consumer whose `injected` handlers come from `provide`. */
-export function bindRoutes<Name extends string, Effects extends Addressed>(
+/** Returns a second consumer whose `injected` functions come from `provide`. Those of its handlers come from `forHandlers`. */
+export function bindProviders<Name extends string, Effects extends Addressed>(
   consumer: Consumer<Name, Effects>,
   provide: Provide,
+  forHandlers: Provide = provide,
 ): Consumer<Name, Effects> {
-  if (!isConsumer(consumer)) throw invalidOption("consumer must be what defineConsumer returns.");
-  const given = Object.entries(definitionOf(consumer).routes);
+  const { routes: given, destinations = {} } = declaredBy(consumer);
   // Routes that share a handler still share it afterwards.
-  const handlers = new Map(given.map(([, { handler }]) => [handler, bound(handler, provide)]));
-  const routes = given.map(
-    ([name, route]) => [name, { ...route, handler: handlers.get(route.handler) }] as const,
-  );
-  return consumer.with({ routes: Object.fromEntries(routes) } as ConsumerChanges);
+  const all = Object.values(given).map(({ handler }) => handler as Handler);
+  const handlers = new Map(all.map((handler) => [handler, boundHandler(handler, forHandlers)]));
+  return consumer.with({
+    routes: mapValues(given, (route) => ({ ...route, handler: handlers.get(route.handler as Handler) })),
+    destinations: mapValues(destinations, (one) => boundDestination(one, provide)),
+  } as ConsumerChanges);
 }
+
+/** Returns what a consumer declares. Throws `invalid-option` for any other value. */
+export function declaredBy(consumer: Consumer): ConsumerDefinition {
+  if (!isConsumer(consumer)) throw invalidOption("consumer must be what defineConsumer returns.");
+  return definitionOf(consumer);
+}
+
+const mapValues = <Value>(all: Readonly<Record<string, Value>>, change: (value: Value) => unknown): object =>
+  Object.fromEntries(Object.entries(all).map(([name, value]) => [name, change(value)]));
+
+const boundHandler = (handler: Handler, provide: Provide): unknown =>
+  typeof handler === "function"
+    ? passingOn(handler, provide)
+    : { ...handler, handleBatch: passingOn(methodOf(handler, "handleBatch"), provide) };
+
+function boundDestination(given: object, provide: Provide): unknown {
+  if (typeof given === "function") return passingOn(given, provide);
+  // A copy would lose the methods and the private fields of a class.
+  if (Object.getPrototypeOf(given) !== Object.prototype) return given;
+  const { via } = given as Partial<MadeDestination>;
+  if (via !== undefined) return injectionOf(via) ? { ...given, via: bound(via, provide) } : given;
+  return { ...given, deliver: passingOn(methodOf(given, "deliver"), provide) };
+}
+
+/** Returns a method with its marks. Each call looks the method up again, because a test may replace it. */
+function methodOf(owner: object, name: string): object {
+  const methods = owner as Record<string, (...given: unknown[]) => unknown>;
+  return Object.assign((...given: unknown[]) => methods[name]!(...given), methods[name]);
+}
+
+/** Binds a function, and puts the providers into its context, for the stand-ins that it hides. It keeps the marks of `byType`. */
+function passingOn(given: object, provide: Provide): unknown {
+  const call = bound(given, provide) as (subject: unknown, context: object) => unknown;
+  const carried = { [providers]: atCall(provide) };
+  return Object.assign(
+    (subject: unknown, context: object) => call(subject, Object.assign(context, carried)),
+    call,
+  );
+}
+
+/** Looks for a provider when it is called. A missing provider is not the fault of that message, so the error is `provider-missing`. */
+export const atCall =
+  (provide: Provide): Provide =>
+  (wanted) =>
+  (message, context) => {
+    let handler: MessageHandler;
+    try {
+      handler = provide(wanted);
+    } catch (cause) {
+      throw new InboxError("provider-missing", (cause as Error).message, { cause });
+    }
+    return handler(message, context);
+  };
 
 /** Finds methods among the providers of all modules. */
 export const providedBy =

@@ -29,15 +29,20 @@ export const injectionOf = (handler: unknown): Injection | undefined =>
 export const bound = <Value>(handler: Value, provide: Provide): Value =>
   (injectionOf(handler)?.bind(provide) ?? handler) as Value;
 
-/** Says why a handler cannot run. */
-export const needsProvider = (name: string): string =>
-  `The handler needs ${name}, which only your NestJS application can provide. Run it in the application, or give the command or test withProviders(consumer, app). See docs/advanced/nestjs.md.`;
+/** Says why a handler or a destination cannot run. */
+export const needsProvider = (name: string, who = "handler"): string =>
+  `The ${who} needs ${name}, which only your NestJS application can provide. Run it in the application, or give the command or test withProviders(consumer, app). See docs/advanced/nestjs.md.`;
 
-/** Makes the stand-in for a provider's method. It is called only if a function of the user hides it, and then no attempt is used up. */
+/** The key of a context's `Provide`. The context carries it, because two applications in one process may share a stand-in. */
+export const providers: unique symbol = Symbol.for("transactional-inbox.providers") as never;
+
+/** Makes the stand-in for a provider's method. It is called only if a function of the user hides it. If it throws, no attempt is used up. */
 export function standIn(wanted: ProviderMethod): MessageHandler {
   const { name } = wanted;
-  const handler = (): never => {
-    const text = `injected(…) for ${name} must be a route's handler, or a handler in its byType. Do not call it from a function of your own.`;
+  const handler: MessageHandler = (message, context) => {
+    const provide = (context as { readonly [providers]?: Provide } | undefined)?.[providers];
+    if (provide !== undefined) return provide(wanted)(message, context);
+    const text = `injected(…) must be a route's handler or a destination's function, or get the context of one. ${needsProvider(name, "call")}`;
     throw new InboxError("provider-missing", text);
   };
   return Object.assign(handler, { [injection]: { name, bind: (provide: Provide) => provide(wanted) } });
