@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
 import { z } from "zod";
-import { defineConsumer, quarantine, sent, type ConsumerDefinition } from "../../src/index.ts";
+import { defineConsumer, formats, quarantine, sent, type ConsumerDefinition } from "../../src/index.ts";
 import type { Effect } from "../../src/relay.ts";
+import { replay, replayFile } from "../../src/replay.ts";
 import { until } from "../support/wait.ts";
 import { message, quietly, shop } from "./support.ts";
 
@@ -102,6 +106,20 @@ describe("dead letters", { concurrency: 4 }, () => {
     await orders.accept(message("o1"));
     await until(() => count("waiting where last_code is not null"));
     await admin.giveUp({ consumer: "shop" }, decider, { atMost: 1 });
+    assert.deepEqual([await count("quarantine"), await count("effect")], [1, 0]);
+  });
+
+  test("a replay sends none", async (t) => {
+    const { consumer, count } = await startShop(t, {
+      format: formats.json({ producer: "shop", idPath: "/id" }),
+    });
+    const directory = mkdtempSync(join(tmpdir(), "inbox-letters-"));
+    t.after(() => rmSync(directory, { recursive: true }));
+    const from = join(directory, "events.ndjson");
+    writeFileSync(from, '{"id":"a"}\n');
+    const policy = { kind: "rebuild", of: "shop-before", consumer: "shop", effects: "drop" } as const;
+    const source = (route: object) => replayFile({ ...route, from } as never);
+    await replay({ consumer, route: "orders", policy, source, ...decider }).finished;
     assert.deepEqual([await count("quarantine"), await count("effect")], [1, 0]);
   });
 
