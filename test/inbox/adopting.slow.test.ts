@@ -1,8 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { runInThisContext } from "node:vm";
-import { transform } from "esbuild";
 import {
   doctor,
   quarantine,
@@ -14,25 +11,23 @@ import {
 } from "../../src/index.ts";
 import { listSource } from "./waiting/support.ts";
 import { compileErrors } from "../support/compile-examples.ts";
-import { examplesOf } from "../support/run-example.ts";
+import { until } from "../support/wait.ts";
+import { loadRecipe, recipes, recipeText, statements } from "./adopting-recipes.ts";
 import { message, testInbox, type TestInbox } from "./support.ts";
 
-const recipes = examplesOf("docs/operations/adopting.md");
-const { code } = await transform(recipes.join("\n").replaceAll(/^import .*|^export /gm, ""), {
-  loader: "ts",
-});
-const load = runInThisContext(
-  `(retryIn) => { ${code} return { withOldTable, withOldConsumer, withOldProducer }; }`,
-) as (given: typeof retryIn) => unknown;
-const { withOldTable, withOldConsumer, withOldProducer } = load(retryIn) as {
-  withOldTable(handler: MessageHandler): MessageHandler;
-  withOldConsumer(old: Inbox, handler: MessageHandler): MessageHandler;
-  withOldProducer(inbox: Inbox, handler: MessageHandler): MessageHandler;
-};
-const page = readFileSync(new URL("../../docs/operations/adopting.md", import.meta.url), "utf8");
-const [fillOldTable = "", appliedTwice = ""] = [...page.matchAll(/^```sql\n([^]*?)^```/gm)].map(
-  ([, text = ""]) => text.replace("inbox.", ""),
-);
+type Wrapper = (handler: MessageHandler) => MessageHandler;
+type Bridge = (inbox: Inbox, handler: MessageHandler) => MessageHandler;
+
+const [upsert = "", fillOldTable = "", markCompleted = "", appliedTwice = ""] = statements;
+const withOldTable = loadRecipe("withOldTable") as Wrapper;
+const withUpsert = loadRecipe(
+  "withOldTable",
+  { upsert },
+  recipeText("withOldTable").replace(/^const claim = .*/m, "const claim = upsert;"),
+) as Wrapper;
+const withOldConsumer = loadRecipe("withOldConsumer", { retryIn }) as Bridge;
+const withOldProducer = loadRecipe("withOldProducer") as Bridge;
+const insert = /^const claim = "(.*)"/m.exec(recipeText("withOldTable"))![1]!;
 
 const messages = Array.from({ length: 90 }, (_, i) => message(`m${i}`, { key: `k${i % 7}` }));
 const eachOnce = Object.fromEntries(messages.map(({ id }) => [id, 1]));
@@ -69,7 +64,26 @@ test("the recipes of docs/operations/adopting.md compile under strict", () => {
     const Payment = z.object({ cents: z.int() });
     const book: RouteHandler<typeof Payment> = ({ data }) => sql\`select \${data.cents}\`;
     defineConsumer({ name: "a", pool, routes: { payments: { validate: Payment, handler: withOldTable(book) } } });`;
-  assert.deepEqual(compileErrors([...recipes, inRoute]), []);
+  const inShop = `${["withOldTable", "moveUnsent", "allTopics"].map(recipeText).join("").replace(", HandlerTx }", " }").replace(", type Message }", " }")}
+    import { defineConsumer, sent, type HandlerContext } from "transactional-inbox";
+    declare const pool: import("pg").Pool;
+    declare const pay: (message: Message, context: Pick<HandlerContext, "tx">) => Promise<void>;
+    const shop = defineConsumer({
+      name: "shop",
+      pool,
+      destinations: { events: { deliver: async () => sent() } },
+      routes: {
+        events: allTopics({ payments: withOldTable(pay) }),
+        orders: {
+          async handler({ key }, { tx, outbox }) {
+            await moveUnsent(tx, shop.outbox, key);
+            outbox.send({ destination: "events", key, tenant: "", json: {} });
+          },
+        },
+      },
+    });
+    await moveUnsent(await pool.connect(), shop.outbox);`;
+  assert.deepEqual(compileErrors([...recipes, inRoute, inShop]), []);
 });
 
 test("from a table of your own and back, with old and new code running together", async (t) => {
@@ -94,6 +108,77 @@ test("back to a table that has missed ids", async (t) => {
   await Promise.all([run(inbox, messages, withOldTable(pay)), old(messages)]);
   await drain(inbox, withOldTable(pay));
   assert.deepEqual(await effects(), eachOnce);
+});
+
+const tables = [
+  { kind: "in the work's transaction", claim: insert, wrap: withOldTable, onArrival: false, isLast: true },
+  { kind: "after the work", claim: insert, wrap: withOldTable, onArrival: false, isLast: false },
+  { kind: "on arrival", claim: upsert, wrap: withUpsert, onArrival: true, isLast: false },
+];
+
+/** Old code after the deployment that the page asks for. With `isLast`, a duplicate id rolls back the work. */
+async function preparedCode({ pool }: TestInbox, { claim, onArrival, isLast }: (typeof tables)[number]) {
+  await pool.query("create table processed_messages (message_id text primary key, completed_at timestamptz)");
+  return async (list: readonly MessageInput[], beforeCommit?: (pid: number) => Promise<unknown>) => {
+    const tx = await pool.connect();
+    try {
+      const { rows } = await tx.query<{ pid: number }>("select pg_backend_pid() as pid");
+      for (const { id } of list) {
+        const work = () => tx.query("insert into applied (message_id) values ($1)", [id]);
+        if (onArrival) await tx.query(insert, [id]);
+        await tx.query("begin");
+        if (isLast) await work();
+        const isNew = (await tx.query(claim, [id])).rowCount === 1;
+        if (isNew && !isLast) await work();
+        await beforeCommit?.(rows[0]!.pid);
+        await tx.query(isNew ? "commit" : "rollback");
+      }
+    } finally {
+      tx.release(true);
+    }
+  };
+}
+
+for (const table of tables) {
+  const { kind, wrap, onArrival } = table;
+
+  test(`a table that gets its row ${kind} keeps old and new code from doubling a message, there and back`, async (t) => {
+    const world = await testInbox(t);
+    const { inbox, pool, effects } = world;
+    const old = await preparedCode(world, table);
+    const handler = wrap(unreliable());
+    await old(messages.slice(0, 10));
+
+    // The duplicate arrives while the old code is at work.
+    let duplicate: Promise<unknown> | undefined;
+    await old([messages[10]!], (pid) => {
+      duplicate = inbox.process(messages[10]!, handler);
+      const blocked = "select from pg_stat_activity where $1 = any(pg_blocking_pids(pid))";
+      return until(async () => (await pool.query(blocked, [pid])).rowCount === 1);
+    });
+    await duplicate;
+
+    await Promise.all([run(inbox, messages.slice(0, 50), handler), old(messages.slice(20, 50).reverse())]);
+    await drain(inbox, handler);
+    await run(inbox, messages.slice(50, 70), pay);
+    if (onArrival) await pool.query(insert, ["m50"]);
+
+    await inbox.accept(messages.slice(70, 80));
+    await pool.query(fillOldTable);
+    if (onArrival) await pool.query(markCompleted);
+    await Promise.all([drain(inbox, handler), old(messages.toReversed())]);
+    assert.deepEqual(await effects(), eachOnce);
+  });
+}
+
+test("a message that has arrived in the old table, but was never completed, is applied once", async (t) => {
+  const world = await testInbox(t);
+  const old = await preparedCode(world, tables[2]!);
+  await world.pool.query(insert, ["m0"]);
+  await run(world.inbox, messages.slice(0, 2), withUpsert(pay));
+  assert.deepEqual(await world.effects(), { m0: 1, m1: 1 });
+  await old(messages.slice(0, 2));
+  assert.deepEqual(await world.effects(), { m0: 1, m1: 1 });
 });
 
 test("a consumer is renamed while old processes run, and messages wait under the old name", async (t) => {
