@@ -47,7 +47,7 @@ async function shopWithOldOutbox(t: Scope) {
         late: {
           async handler(one, { tx, outbox }) {
             await moveUnsent(tx, shop.outbox, one.key);
-            outbox.send({ destination: "events", key: one.key, tenant: "", json: one.json() as object });
+            outbox.send({ destination: "events", key: one.key, tenant: "", json: one.json() });
           },
         },
       },

@@ -22,6 +22,8 @@ export function recipeText(name: string): string {
 /** Runs a block with `imports` in place of its imports, and returns its export `name`. */
 export function loadRecipe(name: string, imports: object = {}, text = recipeText(name)): unknown {
   const { code } = transformSync(text.replaceAll(/^import .*|^export /gm, ""), { loader: "ts" });
-  const load = runInThisContext(`({ ${Object.keys(imports).join()} }) => { ${code} return ${name}; }`);
+  const load: unknown = runInThisContext(
+    `({ ${Object.keys(imports).join()} }) => { ${code} return ${name}; }`,
+  );
   return (load as (given: object) => unknown)(imports);
 }
