@@ -32,9 +32,11 @@ test("one route shares two topics with an old kafkajs replica that leads the gro
         await publish([partition, (partition + 1) % 4].map((to) => ({ id, value: "{}", partition: to })));
       }
     // A duplicate can hide an unread partition, so wait for the offsets.
-    for (const { committed } of both)
-      for (const partition of partitions)
-        await until(async () => (await committed(partition)) === expected.length / partitions.length);
+    const end = expected.length / partitions.length;
+    await until(
+      () => admin.fetchOffsets({ groupId, topics: both.map(({ topic }) => topic) }),
+      (topics) => topics.every((one) => one.partitions.every(({ offset }) => Number(offset) === end)),
+    );
   }
   const members = (count: number) =>
     until(async () => {
@@ -44,6 +46,7 @@ test("one route shares two topics with an old kafkajs replica that leads the gro
 
   const old = client.consumer({ groupId, maxWaitTimeInMs: 200, heartbeatInterval: 500 });
   onTestEnd(t, () => old.disconnect());
+  await old.connect();
   await old.subscribe({ topics: both.map(({ topic }) => topic), fromBeginning: true });
   const apply = `with fresh as (insert into processed_messages values ($1) on conflict do nothing returning message_id)
     insert into applied select message_id, $2, false from fresh`;
