@@ -4,20 +4,28 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
 import { z } from "zod";
-import { defineConsumer, formats, quarantine, sent, type ConsumerDefinition } from "../../src/index.ts";
+import {
+  defineConsumer,
+  formats,
+  quarantine,
+  sent,
+  type Consumer,
+  type ConsumerDefinition,
+} from "../../src/index.ts";
 import type { Effect } from "../../src/relay.ts";
 import { replay, replayFile } from "../../src/replay.ts";
 import { until } from "../support/wait.ts";
 import { message, quietly, shop } from "./support.ts";
 
 type Route = Partial<ConsumerDefinition["routes"][string]>;
+const define = defineConsumer as (definition: ConsumerDefinition) => Consumer;
 const decider = { by: "ann", why: "a test" };
 
 async function startShop(t: TestContext, route: Route = {}, more: Partial<ConsumerDefinition> = {}) {
   const place = await shop(t);
   const letters: Effect[] = [];
   const consumer = place.closing(
-    defineConsumer({
+    define({
       ...place.options,
       retry: { maxAttempts: 2, delayMs: 1 },
       routes: { orders: { handler: () => quarantine("no stock"), deadLetters: "failed", ...route } },
