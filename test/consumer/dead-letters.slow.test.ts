@@ -31,7 +31,7 @@ async function startShop(t: TestContext, route: Route = {}, more: Partial<Consum
       routes: { orders: { handler: () => quarantine("no stock"), deadLetters: "failed", ...route } },
       destinations: { failed: (letter: Effect) => (letters.push(letter), sent()) },
       ...more,
-    } as ConsumerDefinition),
+    }),
   );
   const count = async (table: string) => (await place.pool.query(`select from inbox.${table}`)).rowCount;
   return { ...place, consumer, orders: consumer.route("orders"), letters, count };
