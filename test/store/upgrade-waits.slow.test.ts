@@ -49,6 +49,7 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
   test("the script steps aside for traffic, and finishes after the report", async (t) => {
     const { pool, begin, blocks, script, tool } = await outdated(t);
     const report = await begin("select from slot");
+    await tool.query("create table invoices ()");
     const upgraded = tool.query(script);
     await blocks(report);
     await inTime("traffic", pool.query("select from worker, decision, slot"));
