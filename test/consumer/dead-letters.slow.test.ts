@@ -46,7 +46,12 @@ describe("dead letters", { concurrency: 4 }, () => {
       test(`with ${way}, ${code} sends the message without its credentials`, async (t) => {
         const { consumer, orders, letters, count } = await startShop(t, { handler });
         await consumer.start(quietly);
-        const headers = { Authorization: "Bearer secret", "x-shop": "berlin" };
+        const headers = {
+          Authorization: "Bearer secret",
+          "inbox-request": "POST /hook?token=secret",
+          "Stripe-Signature": "v1=0",
+          "x-shop": "berlin",
+        };
         const order = {
           ...message("o1", "k"),
           tenant: "acme",

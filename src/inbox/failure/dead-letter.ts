@@ -1,6 +1,7 @@
 import { withoutCredentials } from "../../message/credential-headers.ts";
 import { needsDecisionHeader } from "../../message/needs-decision.ts";
 import { showValue } from "../../message/show-value.ts";
+import { requestHeader } from "../../message/stored-webhook.ts";
 import { checkEffect } from "../../outbox/check-effect.ts";
 import type { DeadLetter } from "../../store/quarantine/request-letter.ts";
 import type { Item } from "../item.ts";
@@ -8,6 +9,10 @@ import type { LaneContext } from "../lane-context.ts";
 import { classifyError } from "./classify-error.ts";
 
 const codeHeader = "dead-letter-code";
+
+/** A stored webhook's URL may hold a token. With its signature, the letter's receiver could send the webhook again. */
+const isSecret = (header: string): boolean =>
+  header === requestHeader || /signature|hmac|^set-cookie$/i.test(header);
 
 /** Returns the letter that a message's route wants for an entry in quarantine, if any. */
 export function deadLetterOf({ settings }: LaneContext, item: Item, code: string): DeadLetter | undefined {
@@ -19,7 +24,9 @@ export function deadLetterOf({ settings }: LaneContext, item: Item, code: string
   return {
     effectOf(entry) {
       const headers = {
-        ...withoutCredentials(message.headers),
+        ...Object.fromEntries(
+          Object.entries(withoutCredentials(message.headers)).filter(([name]) => !isSecret(name)),
+        ),
         [codeHeader]: code,
         "dead-letter-entry": entry,
         "dead-letter-id": id,
