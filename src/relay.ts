@@ -18,6 +18,7 @@ export {
 export type { HttpAnswer } from "./brokers/http/send-request.ts";
 export type { AmqplibConnection, RabbitmqClient } from "./brokers/rabbitmq/amqplib.ts";
 export type { RabbitmqProperties } from "./brokers/rabbitmq/properties.ts";
+export type { NatsConnectingOptions } from "./brokers/nats/destination.ts";
 export type { NatsHeaders, NatsPublishClient, NatsPublished } from "./brokers/nats/jetstream.ts";
 export type { PubsubClient } from "./brokers/pubsub/pubsub-client.ts";
 export { pubsubDestination, type PubsubDestinationOptions } from "./brokers/pubsub/destination.ts";

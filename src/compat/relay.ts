@@ -139,8 +139,8 @@ export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeader
 
 /** Publishes effects to a JetStream stream, as CloudEvents. Throws `invalid-option`. */
 export const natsDestination = <Headers extends NatsHeaders = NatsHeaders>(
-  options: NatsDestinationOptions<Headers>,
-): Destination => nats.natsDestination(adapt(delivery(options), ofNats));
+  options: NatsDestinationOptions<Headers> | nats.NatsConnectingOptions<Headers>,
+): Destination => nats.natsDestination(adapt(delivery(options as NatsDestinationOptions<Headers>), ofNats));
 
 const ofRabbitmq = {
   /** @deprecated */

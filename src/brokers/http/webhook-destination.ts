@@ -13,10 +13,10 @@ export interface WebhookEndpoint {
   /** Signs each request: `whsec_…`. Give a list while the customer replaces one. */
   readonly secret: string | readonly string[];
   /**
-   * Headers for this customer, such as its token. They are neither stored nor logged. They replace headers of the effect, but not those
+   * An object with headers for this customer, such as its token. They are neither stored nor logged. They replace headers of the effect, but not those
    * of the option `headers`, nor signatures. Values are trimmed, and those that are not strings are left out.
    */
-  readonly headers?: Readonly<Record<string, string>> | null | undefined;
+  readonly headers?: unknown;
 }
 
 type Found = WebhookEndpoint | null | undefined;
@@ -59,7 +59,9 @@ export function webhookDestination(options: WebhookDestinationOptions): Destinat
 /** An endpoint is often a row of a table, whose column `headers` may hold anything. */
 function headersOf({ headers }: WebhookEndpoint): Record<string, string> {
   const entries = typeof headers === "object" && !Array.isArray(headers) ? Object.entries(headers ?? {}) : [];
-  return Object.fromEntries(entries.filter(([, value]) => typeof value === "string"));
+  return Object.fromEntries(
+    entries.filter((entry): entry is [string, string] => typeof entry[1] === "string"),
+  );
 }
 
 function readResponse(response: HttpAnswer, nowMs: number): Answer {

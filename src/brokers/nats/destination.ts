@@ -15,11 +15,8 @@ import { trueOrFalse, warnOfNames } from "../../options/known-options.ts";
 
 export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeaders>
   extends PlainOption, DeliveryOptions {
-  /** Connects: `() => connect({ servers })`. The relay calls it when it has an effect and no connection, and closes the connection when it ends. */
-  readonly client?: (() => Promise<NatsClosable>) | undefined;
-  /** With `client`, the function `jetstream` of `@nats-io/jetstream`. Otherwise `jetstream(connection)`, and you close that connection yourself. */
-  readonly jetstream:
-    NatsPublishClient<NoInfer<Headers>> | ((connection: never) => NatsPublishClient<NoInfer<Headers>>);
+  /** `jetstream(connection)` of `@nats-io/jetstream`. You close the connection yourself. */
+  readonly jetstream: NatsPublishClient<NoInfer<Headers>>;
   /** The function `headers` of the package that you connect with, such as `@nats-io/transport-node`. */
   readonly headers: () => Headers;
   /** The subject to publish to. A stream must store it. */
@@ -31,12 +28,23 @@ export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeader
   readonly stream?: string | undefined;
 }
 
+/** The options of a `natsDestination` that connects by itself. A NATS that is down then stops neither the start nor a scheduled call. */
+export interface NatsConnectingOptions<Headers extends NatsHeaders = NatsHeaders> extends Omit<
+  NatsDestinationOptions<Headers>,
+  "jetstream"
+> {
+  /** Connects: `() => connect({ servers })`. The relay calls it when it has an effect and no connection, and closes the connection when it ends. */
+  readonly client: () => Promise<NatsClosable>;
+  /** The function `jetstream` of `@nats-io/jetstream`. */
+  readonly jetstream: (connection: never) => NatsPublishClient<NoInfer<Headers>>;
+}
+
 /**
  * Publishes effects to a JetStream stream as CloudEvents. An effect is sent when a stream has stored it, now or by an
  * earlier attempt. Its digest becomes the `Nats-Msg-Id`. Default `concurrency`: 256. Throws `invalid-option`.
  */
 export function natsDestination<Headers extends NatsHeaders>(
-  options: NatsDestinationOptions<Headers>,
+  options: NatsDestinationOptions<Headers> | NatsConnectingOptions<Headers>,
 ): Destination {
   warnOfNames("natsDestination: ", options, {
     ...destinationNames,
@@ -49,7 +57,8 @@ export function natsDestination<Headers extends NatsHeaders>(
   });
   const plain = trueOrFalse("plain", options.plain, false);
   const { answerTimeoutMs } = tuned(options, { answerTimeoutMs: 10_000 });
-  const { client, jetstream: given, headers, subject, stream } = options;
+  const { client } = options as Partial<NatsConnectingOptions<Headers>>;
+  const { jetstream: given, headers, subject, stream } = options;
   const own =
     typeof client === "function" && typeof given === "function"
       ? ownConnection(client, answerTimeoutMs)

@@ -109,7 +109,9 @@ export interface NatsPublishClient<Headers extends NatsHeaders> {
 
 /** What the destination uses of a `NatsConnection`. */
 export interface NatsClosable {
+  /** If true, the relay connects again. */
   isClosed(): boolean;
+  /** Called when the relay ends. */
   close(): Promise<void>;
 }
 
