@@ -70,8 +70,8 @@ declare
   blocks_traffic constant boolean := exists (
     select from pg_locks l join pg_class c on c.oid = l.relation
      where l.pid = pg_backend_pid() and c.relkind in ('r', 'p') and c.relpersistence <> 't'
-       -- Nobody can wait for a table that this transaction has created.
-       and (select age(a.xmin) > 0 from pg_attribute a where a.attrelid = c.oid and a.attnum = -1)
+       -- Nobody can wait for a table that this transaction has created. The age of a very old table can be negative too.
+       and (select age(a.xmin) not between -1000000 and 0 from pg_attribute a where a.attrelid = c.oid and a.attnum = -1)
        and l.mode in ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock'));
   give_up constant timestamptz := clock_timestamp() + case when blocks_traffic then interval '10 s' else '1 minute' end;
   patience interval := case when blocks_traffic then '10 s' else '500 ms' end;
