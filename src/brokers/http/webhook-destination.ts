@@ -21,13 +21,17 @@ export interface WebhookEndpoint {
 
 type Found = WebhookEndpoint | null | undefined;
 
-/**
- * The options of `webhookDestination`. `timeoutMs` is 20,000 by default, and `retry` lasts three days, with no limit on attempts.
- * After 400, 413, 415 or 422, the wait grows with all failures of the effect to between 30 and 60 minutes, unless you state `retry.maxDelayMs`.
- */
+/** The options of `webhookDestination`. */
 export interface WebhookDestinationOptions extends Omit<HttpDestinationOptions, "url" | "secret"> {
   /** Looks up the endpoint of an effect, once for each attempt. If it returns nothing, the effect ends unsent. If it throws, the effect is tried again. */
   readonly endpoint: (effect: Effect) => Found | PromiseLike<Found>;
+  /** How long one attempt may take, in milliseconds. `endpoint` may use half of that. Default 20,000. */
+  readonly timeoutMs?: HttpDestinationOptions["timeoutMs"];
+  /**
+   * When a failed webhook is sent again. By default, it is retried for three days, with no limit on attempts, and waits up to five minutes.
+   * After 400, 413, 415 or 422, the wait grows with all failures of the effect to between 30 and 60 minutes, unless you state `maxDelayMs`.
+   */
+  readonly retry?: HttpDestinationOptions["retry"];
 }
 
 const threeDaysMs = 3 * 86_400_000;
