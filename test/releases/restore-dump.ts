@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
 import pg from "pg";
 import type { TestDatabase } from "../support/postgres.ts";
 import { releases, type Released } from "./releases.ts";
@@ -13,7 +14,8 @@ const timesOfDump = /\d{4}-\d\d-\d\d [\d:.]+\+00/g;
 export async function restoreDump(release: Released, { url, schema }: TestDatabase): Promise<void> {
   const { afterDump } = releases.find(({ commit }) => commit === release)!;
   const passedMs = Date.now() - Date.parse(afterDump);
-  const script = readFileSync(join(import.meta.dirname, release, "dump.sql"), "utf8")
+  const script = gunzipSync(readFileSync(join(import.meta.dirname, release, "dump.sql.gz")))
+    .toString()
     .replace("CREATE SCHEMA inbox;", "")
     .replace(/"inbox"\.|\b(?:inbox|public)\./g, `${schema}.`)
     .replace(timesOfDump, (time) => new Date(Date.parse(time) + passedMs).toISOString())

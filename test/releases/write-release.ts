@@ -1,6 +1,7 @@
-// Writes dump.sql, api.txt and commands.txt of the last release in releases.ts, with that release's own code. See RELEASING.md.
+// Writes dump.sql.gz, api.txt and commands.txt of the last release in releases.ts, with that release's own code. See RELEASING.md.
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { lastRelease } from "./releases.ts";
 import { dumpOf } from "./writer/dump-of.ts";
 import { apiOf, commandsOf } from "./writer/surface-of.ts";
@@ -10,7 +11,7 @@ const leasesMs = 120_000;
 
 const pathOf = (file: string): string => join(import.meta.dirname, lastRelease, file);
 
-if (existsSync(pathOf("dump.sql"))) {
+if (existsSync(pathOf("dump.sql.gz"))) {
   console.error(
     `${lastRelease} has a dump already. Add the new release to releases.ts, or delete that dump.`,
   );
@@ -18,7 +19,7 @@ if (existsSync(pathOf("dump.sql"))) {
 }
 writeFileSync(pathOf("api.txt"), await apiOf(lastRelease));
 writeFileSync(pathOf("commands.txt"), await commandsOf(lastRelease));
-writeFileSync(pathOf("dump.sql"), await dumpOf(lastRelease));
+writeFileSync(pathOf("dump.sql.gz"), gzipSync(await dumpOf(lastRelease), { level: 9 }));
 const afterDump = new Date(Date.now() + leasesMs).toISOString().replace(/\.\d+/, "");
 // The release logs its last warnings at the end of the process, and this line must come after them.
 process.once("exit", () =>
