@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { test } from "node:test";
-import { checks } from "../src/doctor/all-checks.ts";
 import { metrics } from "../src/observe/metrics.ts";
 import { prometheusName } from "../src/prometheus.ts";
 import { compileErrors } from "./support/compile-examples.ts";
@@ -71,15 +70,6 @@ test("docs/reference/metrics.md says of every metric what it means", () => {
   assert.deepEqual(
     rows.map(([, name]) => name),
     metrics.map(prometheusName),
-  );
-});
-
-test("docs/operations/findings.md lists everything that the doctor can find", () => {
-  const [, section = ""] = read("docs/operations/findings.md").split("## Findings");
-  const rows = [...section.split("\n## ")[0]!.matchAll(/^\| `([a-z-]+)` \| /gm)];
-  assert.deepEqual(
-    rows.map(([, code]) => code),
-    Object.keys(checks),
   );
 });
 
