@@ -16,7 +16,7 @@ See also [options and results](options.md), [errors](errors.md) and the [command
 
 const lowerLevelHead = `## Lower-level calls
 
-A declared consumer is built on these calls, and programs that use them keep working. [Their guide](../lower-level.md) shows how to move to \`defineConsumer\`.
+A declared consumer is built on these calls, and programs that use them keep working. [Their guide](../../src/compat/README.md) shows how to move to \`defineConsumer\`.
 `;
 
 interface Page {

@@ -12,10 +12,12 @@ const root = resolve(import.meta.dirname, "..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 
 const documents = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "examples/two-services/README.md"].concat(
-  ["RELEASING.md", "test/system/README.md"],
-  readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" })
-    .filter((path) => path.endsWith(".md"))
-    .map((path) => join("docs", path)),
+  ["RELEASING.md", "OLDER-RELEASES.md", "src/compat/README.md", "test/system/README.md"],
+  ["docs", "contributing"].flatMap((folder) =>
+    readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
+      .filter((path) => path.endsWith(".md"))
+      .map((path) => join(folder, path)),
+  ),
 );
 
 const anchorsOf = (path: string): string[] =>
@@ -43,14 +45,12 @@ test("every link of a document leads to a file, and to a heading if it names one
 test("the index names every page", () => {
   const indexOf = (page: string): string =>
     /decisions\/\d/.test(page)
-      ? "docs/decisions/README.md"
+      ? "contributing/decisions/README.md"
       : page.includes("/options/")
         ? "docs/reference/options.md"
-        : page.endsWith("older-releases.md")
-          ? "docs/operations/upgrading.md"
-          : "docs/README.md";
+        : "docs/README.md";
   const missing = documents
-    .filter((page) => page.startsWith("docs/") && page !== "docs/README.md")
+    .filter((page) => /^docs\/|decisions\/\d/.test(page) && page !== "docs/README.md")
     .filter((page) => !read(indexOf(page)).includes(relative(dirname(indexOf(page)), page)));
   assert.deepEqual(missing, []);
 });
@@ -115,10 +115,12 @@ function handlerExample(): string {
   );
 }
 
-test("the examples of docs/consumer.md, docs/lower-level.md and the pages on ids compile under strict", () => {
+test("the examples of docs/consumer.md, the lower level and the pages on ids compile under strict", () => {
   const module = examplesOf("docs/consumer.md");
   assert.ok(module.length >= 4);
-  const programs = ["docs/lower-level.md", "docs/identity.md", "docs/sources/formats.md"].flatMap(examplesOf);
+  const programs = ["src/compat/README.md", "docs/identity.md", "docs/sources/formats.md"].flatMap(
+    examplesOf,
+  );
   assert.deepEqual(compileErrors([module.join("\n"), ...programs]), []);
 });
 

@@ -145,13 +145,13 @@ for (const kind of brokers) {
     await recipe(["operations/retention.md", "retention retire"], { "kafka:payments-v1": source.name });
   });
 
-  test(`${name}: the archive of docs/lower-level.md is replayed`, async (t) => {
+  test(`${name}: the archive of src/compat/README.md is replayed`, async (t) => {
     const at = await service(t, kind);
     if (at === undefined) return;
     await at.queue.send([1, 2, 3, 4, 5].map((n) => paying(`p-${n}`, "a", n)));
     const archive = at.stopAtEnd(at.inboxOf("archive").acceptFrom(await at.queue.source()));
     await until(() => archive.stats().settled === 5);
-    assert.match(await at.recipe(["lower-level.md", "--stored archive"]), /5 applied/);
+    assert.match(await at.recipe(["../src/compat/README.md", "--stored archive"]), /5 applied/);
     assert.equal(await at.balance(), 15);
   });
 }
