@@ -1,14 +1,17 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
+import { readFileSync } from "node:fs";
 import test from "node:test";
 import { compileErrors } from "../support/compile-examples.ts";
-import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
+import { exampleDatabase, runExample } from "../support/run-example.ts";
 
-const [module = "", program = ""] = examplesOf("docs/operations/erasing.md");
+const read = (name: string): string =>
+  readFileSync(new URL(`../../examples/erasure/${name}`, import.meta.url), "utf8");
+const [module, program] = [read("shop.ts"), read("erase-requests.ts")];
 const shop = module.replace("export default", "const shop =");
 const hourly = shop + program.replace(/^import (pg|shop) .*/gm, "");
 
-test("the recipe of docs/operations/erasing.md erases a customer and the request, in a later process", async (t) => {
+test("examples/erasure erases a customer and the request, in a later process", async (t) => {
   assert.deepEqual(compileErrors([hourly]), []);
   const database = await exampleDatabase(t);
   await database.pool.query("create table erasure (contact text primary key)");
