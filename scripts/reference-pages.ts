@@ -3,6 +3,7 @@ import { cliDocument } from "./cli-doc.ts";
 import { documentedTypes } from "./documented-types.ts";
 import { errorsDocument } from "./errors-doc.ts";
 import { optionsDocuments } from "./fields-doc.ts";
+import { findingsDocument } from "./findings-doc.ts";
 import { metricsDocument } from "./metrics-doc.ts";
 import { readPublicApi, type PublicApi } from "./public-api.ts";
 
@@ -15,5 +16,6 @@ export function referencePages(api: PublicApi = readPublicApi()): Readonly<Recor
     "docs/reference/errors.md": errorsDocument(),
     ...optionsDocuments(api.checker, types),
     "docs/reference/metrics.md": metricsDocument(api),
+    "docs/operations/findings.md": findingsDocument(),
   };
 }

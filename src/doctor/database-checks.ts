@@ -4,6 +4,7 @@ import { placementProblem } from "./placement-watch.ts";
 
 /** Why the inbox cannot work, or loses messages. */
 export const databaseChecks = {
+  /** The database accepts no changes. */
   "read-only": ({ server }) =>
     server.readOnly && {
       problem: "The database is read only, so no message can be applied.",
@@ -11,6 +12,7 @@ export const databaseChecks = {
       fix: "Connect to the primary, or make room on its disk.",
     },
 
+  /** PgBouncer is in statement mode. */
   "pooler-mode": ({ allowsTransactions }) =>
     !allowsTransactions && {
       problem: "The connection is lost as soon as a transaction begins.",
@@ -18,6 +20,7 @@ export const databaseChecks = {
       fix: "PgBouncer does this in statement mode. Set pool_mode = transaction.",
     },
 
+  /** The role lacks privileges. */
   "rights-missing": ({ server: { role }, tables }) =>
     ifAny(tables.forbidden, (list) => ({
       problem: `The role ${role} may not use ${list}.`,
@@ -26,6 +29,7 @@ export const databaseChecks = {
       commands: [`inbox migrate --role ${role}`],
     })),
 
+  /** `fsync` or `synchronous_commit` is off. */
   "commits-lost": ({ server: { role, unsafe } }) =>
     ifAny(unsafe, (list) => ({
       problem: `PostgreSQL can lose commits. This must be on: ${list}.`,
@@ -36,8 +40,10 @@ export const databaseChecks = {
         .concat("select pg_reload_conf();"),
     })),
 
+  /** On Citus, a message's id and the handler's changes might not commit together. See docs/advanced/scaling.md. */
   "citus-placement": ({ tablesApart }) => placementProblem(tablesApart),
 
+  /** Messages may be missing after a failover. See docs/operations/failover.md. */
   "messages-lost": ({ sources }) =>
     lostMessages(sources.flatMap(({ consumer, lost }) => (lost === undefined ? [] : [{ consumer, lost }]))),
 } satisfies Record<string, Check>;

@@ -10,6 +10,7 @@ const whatChanged = "Ask the producer's developers what has changed.";
 
 /** What processes have noticed about the ids of producers, and how sure that is. */
 const descriptions: Readonly<Record<IdFault, (list: string) => Problem>> = {
+  /** A producer seems to choose a new id for each attempt. */
   "ids-changing": (list) => ({
     problem: `A producer seems to choose a new id each time it sends a message again: ${list}.`,
     why:
@@ -19,6 +20,7 @@ const descriptions: Readonly<Record<IdFault, (list: string) => Problem>> = {
     commands: ["inbox reconcile --help"],
   }),
 
+  /** No duplicate has come for three times as long as any gap in the past week. That may be harmless. */
   "duplicates-stopped": (list) => ({
     problem: `Duplicates used to come all the time, and have stopped: ${list}.`,
     why:
@@ -28,6 +30,7 @@ const descriptions: Readonly<Record<IdFault, (list: string) => Problem>> = {
     commands: ["inbox reconcile --help"],
   }),
 
+  /** Twenty ids in a row were hashes of the payload. */
   "ids-from-payload": (list) => ({
     problem: `The ids are hashes of the payload: ${list}.`,
     why:
@@ -36,6 +39,7 @@ const descriptions: Readonly<Record<IdFault, (list: string) => Problem>> = {
     fix: `${whichId} If two events never have equal payloads, this is harmless.`,
   }),
 
+  /** Twenty ids in a row were offsets. */
   "ids-from-offset": (list) => ({
     problem: `The ids are made of partition and offset: ${list}.`,
     why:
@@ -44,12 +48,14 @@ const descriptions: Readonly<Record<IdFault, (list: string) => Problem>> = {
     fix: whichId,
   }),
 
+  /** Twenty ids in a row were timestamps. */
   "ids-from-time": (list) => ({
     problem: `The ids are the time and nothing else: ${list}.`,
     why: "Each of them matched the clock. Two messages of the same moment get the same id, so the second is not applied.",
     fix: whichId,
   }),
 
+  /** Messages without an id have become ten times as frequent. */
   "ids-missing": (list) => ({
     problem: `Ten times as many messages as before have no valid id: ${list}.`,
     why: "They are in quarantine. The error says where the inbox looked for the id.",

@@ -9,6 +9,7 @@ const describe = ({ oldConsumer, oldProducer, consumer, producer }: LikelyRename
 
 /** What is wrong with the names of consumers and producers. */
 export const nameChecks: Readonly<Record<"likely-rename", Check>> = {
+  /** A consumer or producer seems renamed. See docs/operations/adopting.md. */
   "likely-rename": ({ renames }) =>
     ifAny([...new Set(renames.map(describe))].sort(), (list) => ({
       problem: `A consumer or producer seems to have been renamed: ${list}.`,

@@ -13,6 +13,7 @@ export const likelyCauseOf = ({ refusing }: RouteTraffic): string =>
 
 /** What never reaches a handler. */
 export const routeChecks = {
+  /** A route refuses all its requests, for example because its secret has changed. See docs/operations/traffic.md. */
   "route-refusing": ({ traffic }: { readonly traffic: readonly RouteTraffic[] }) => {
     const routes = traffic.filter(({ refusing }) => refusing !== undefined);
     const parts = routes.map((row): Part => ({
@@ -28,6 +29,7 @@ export const routeChecks = {
     }));
   },
 
+  /** A pause or an outage made a route turn requests away, and it has accepted nothing since. */
   "requests-turned-away": ({ traffic }: { readonly traffic: readonly RouteTraffic[] }) => {
     const routes = traffic.filter(({ turnedAway }) => turnedAway !== undefined);
     const parts = routes.map((row): Part => ({

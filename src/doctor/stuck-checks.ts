@@ -46,8 +46,10 @@ export const giveUpCommands = (
 
 /** Puts into words what `findStuck` has found. Each of its rows belongs to one of these. */
 export const stuckChecks = {
+  /** A replay has not finished, or messages of a correction wait for its next run. See docs/operations/replay.md. */
   "replay-unfinished": ({ stuck, replays = [] }) => unfinishedReplays(replays, stuck),
 
+  /** Messages wait under a name that no route has, or have a type that a release has removed from `byType`. */
   "handler-missing": ({ stuck, consumers, missingTypes = [] }) => {
     const names = stuck.filter(({ cause }) => cause === "no-handler").map(({ consumer }) => consumer);
     // During a rolling deployment, an old replica lacks the handler for a moment.
@@ -61,6 +63,7 @@ export const stuckChecks = {
     );
   },
 
+  /** Messages wait, but no process or scheduled call handles them. */
   "consumer-stopped": ({ stuck, replays = [] }) => {
     const rows = stuck.filter(
       (one) => one.cause === "no-process" && one.consumer !== undefined && !waitsForReplay(one, replays),
@@ -88,6 +91,7 @@ export const stuckChecks = {
     );
   },
 
+  /** Effects wait, but no relay or scheduled call sends them. */
   "relay-stopped": ({ stuck }) =>
     ifAny(
       partsOf(stuck.filter((one) => one.cause === "no-process" && one.consumer === undefined)),
@@ -100,6 +104,10 @@ export const stuckChecks = {
       }),
     ),
 
+  /**
+   * The relay is backing off from a destination, or it has failed and accepted nothing for a minute. With little traffic,
+   * one bad effect looks the same.
+   */
   "destination-paused": ({ stuck }) =>
     ifAny(partsOf(stuck.filter(({ cause }) => cause === "destination-paused")), (list) => ({
       problem: `Relays cannot send to ${list}.`,
@@ -108,6 +116,10 @@ export const stuckChecks = {
       commands: ["inbox status"],
     })),
 
+  /**
+   * One recipient of a destination, such as a customer's server, has failed and accepted nothing for a minute. This comes
+   * with `keeps-failing`, or with `destination-paused` if no recipient works.
+   */
   "recipient-down": ({ stuck }) => {
     const rows = stuck.filter(({ recipients }) => recipients !== undefined);
     const parts = rows.flatMap(recipientParts);
@@ -121,6 +133,7 @@ export const stuckChecks = {
     }));
   },
 
+  /** Failed messages wait for their sender to deliver them again. */
   "sender-must-retry": ({ stuck }) =>
     ifAny(partsOf(withoutCause(stuck, "sender")), (list) => ({
       problem: `Messages failed, and wait for their sender to try again: ${list}.`,
@@ -131,6 +144,7 @@ export const stuckChecks = {
       commands: ["inbox console"],
     })),
 
+  /** Messages or effects keep failing. */
   "keeps-failing": ({ stuck, consumers }) => {
     // The finding consumer-failing says more about these.
     const failing = consumers.filter(({ state }) => state === "failing").map(({ consumer }) => consumer);
@@ -154,6 +168,7 @@ export const stuckChecks = {
     }));
   },
 
+  /** Messages or effects are ready, but the running processes do not take them. */
   overdue: ({ stuck }) => {
     const rows = withoutCause(stuck, "turn");
     return ifAny(partsOf(rows), (list) => ({
@@ -164,6 +179,7 @@ export const stuckChecks = {
     }));
   },
 
+  /** No process reads a source, or its messages are stuck at the broker. */
   "source-stalled": ({ stuck, sources = [], consumers, replays = [] }) =>
     stalledSources(
       withoutCause(stuck, "reader"),

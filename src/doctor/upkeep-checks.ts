@@ -11,6 +11,7 @@ const forecastMs = 30 * 86_400_000;
 
 /** What makes the inbox slower with time, or does harm one day. */
 export const upkeepChecks = {
+  /** An earlier release erased data without searching a destination's history. Repeat each such erasure. */
   "erasure-incomplete": ({ histories }) => {
     const missed = histories.filter((one) => one.missedErasureAt !== undefined && !one.hasErasedSince);
     return ifAny([...new Set(missed.map(({ destination }) => showValue(destination)))], (list) => ({
@@ -20,6 +21,7 @@ export const upkeepChecks = {
     }));
   },
 
+  /** A transaction, a standby or a replication slot has held back vacuum for an hour. */
   "old-transaction": ({ oldTransaction: old }) => {
     if (old === undefined) return undefined;
     const age = old.openMs
@@ -56,6 +58,7 @@ export const upkeepChecks = {
     };
   },
 
+  /** Autovacuum is off. */
   "autovacuum-off": ({ server, tables: { withoutAutovacuum: tables } }) =>
     ifAny(server.autovacuum ? tables : ["the whole server"], (list) => ({
       problem: `Autovacuum is off for ${list}.`,
@@ -64,6 +67,7 @@ export const upkeepChecks = {
       commands: tables.map((table) => `alter table ${table} reset (autovacuum_enabled);`),
     })),
 
+  /** Most rows of a large table are dead. */
   "dead-rows": ({ tables: { uncleaned } }) =>
     ifAny(uncleaned, (list) => ({
       problem: `Most rows on disk are deleted ones, and the last vacuum was long ago: ${list}.`,
@@ -72,6 +76,7 @@ export const upkeepChecks = {
       commands: uncleaned.map((table) => `vacuum ${table};`),
     })),
 
+  /** Building an index failed. */
   "invalid-index": ({ tables: { invalidIndexes } }) =>
     ifAny(invalidIndexes, (list) => ({
       problem: `PostgreSQL cannot use these indexes, because building them failed: ${list}.`,
@@ -82,6 +87,7 @@ export const upkeepChecks = {
       ),
     })),
 
+  /** Old ids are deleted too slowly. */
   "cleanup-late": ({ windows, cleanups }) => {
     const late = windows.filter((row) => isOverdue(row));
     const reasons = [
@@ -103,6 +109,7 @@ export const upkeepChecks = {
     }));
   },
 
+  /** Ids are deleted while the broker can still deliver their messages. The doctor must know how long the broker keeps them. */
   "window-too-short": ({ windows, sources }) => {
     const short = windows.flatMap(({ consumer, producer, windowMs = Infinity }): readonly Part[] => {
       const longer = sources.find((row) => row.consumer === consumer && (row.keptMs ?? 0) > windowMs);
@@ -119,6 +126,7 @@ export const upkeepChecks = {
     }));
   },
 
+  /** The index of the stored ids will outgrow memory within 30 days. */
   "ledger-outgrows-memory": ({ growth, windows }) => {
     const expected = forecast(growth, windows);
     if (expected === undefined || expected.fitsForMs > forecastMs) return undefined;
@@ -137,6 +145,7 @@ export const upkeepChecks = {
     };
   },
 
+  /** The system's sort order has changed. */
   "collation-version": ({ server: { database }, collationChanged }) =>
     collationChanged && {
       problem: `The system sorts text differently than when the indexes of the database ${database} were built.`,
@@ -148,6 +157,7 @@ export const upkeepChecks = {
       ],
     },
 
+  /** This machine's clock differs from the database's by over a minute. */
   clock: ({ aheadMs }) =>
     Math.abs(aheadMs) > 60_000 && {
       problem: `This machine's clock is ${showDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? "ahead of" : "behind"} the database's.`,
@@ -155,6 +165,7 @@ export const upkeepChecks = {
       fix: "Synchronize both clocks with a time server (NTP).",
     },
 
+  /** The role's default isolation level slows the inbox, and a handler may miss the previous change for its key. */
   isolation: ({ server: { role, isolation } }) =>
     /repeatable|serializable/.test(isolation) && {
       problem: `Transactions of the role ${role} are ${isolation} by default.`,

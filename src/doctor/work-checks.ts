@@ -8,6 +8,10 @@ import { giveUpAdvice, giveUpCommands, stuckChecks } from "./stuck-checks.ts";
 
 /** What waits, and will not go on by itself. */
 export const workChecks = {
+  /**
+   * Messages or effects wait for an encryption key. The doctor misses a key that was needed only to store a failed webhook
+   * or to quarantine a message. For effects, it needs `--module`.
+   */
   "payload-key-missing": ({ missingKeys }) =>
     ifAny(
       missingKeys.map((one): Part => {
@@ -27,6 +31,7 @@ export const workChecks = {
       }),
     ),
 
+  /** Nearly every attempt of a consumer or a route fails. */
   "consumer-failing": ({ consumers, missingKeys }) => {
     const failing = consumers.filter(({ state }) => state === "failing");
     // Alerts select this code, so it stays even if another finding names the cause.
@@ -58,12 +63,14 @@ export const workChecks = {
     );
   },
 
+  /** A consumer is paused. */
   "consumer-paused": ({ consumers }) =>
     pauseProblem(
       consumers.flatMap(({ pause }) => pause ?? []),
       `No message is applied. New ones are stored, or wait at the broker, which may give them up one day. ${turnAwayAdvice}`,
     ),
 
+  /** A route or a destination is paused. */
   "part-paused": ({ pausedParts }) =>
     pauseProblem(
       pausedParts,
@@ -74,6 +81,10 @@ export const workChecks = {
 
   ...stuckChecks,
 
+  /**
+   * The broker will soon delete unread messages. The doctor must know how long the broker keeps them: see
+   * docs/operations/retention.md.
+   */
   "messages-expire": ({ sources }) =>
     ifAny(
       sources.flatMap(({ consumer, source, behindMs = 0, keptMs = Infinity }): readonly Part[] => {
@@ -89,6 +100,7 @@ export const workChecks = {
       }),
     ),
 
+  /** Messages or effects in quarantine wait for a decision. */
   "quarantine-open": ({ queues }) =>
     ifAny(counts(queues, "quarantined"), (list) => ({
       problem: `Someone has to decide about what is in quarantine: ${list}.`,
@@ -97,6 +109,7 @@ export const workChecks = {
       commands: ["inbox quarantine list --groups"],
     })),
 
+  /** Messages wait behind a quarantined message with the same key. */
   "keys-blocked": ({ queues }) =>
     ifAny(counts(queues, "blockedKeys"), (list) => ({
       problem: `Keys are blocked: ${list}.`,
