@@ -103,6 +103,18 @@ const pages: Readonly<Record<string, (visit: Visit) => Page | Promise<Page | str
 /**
  * Pages on which people see how the inbox is doing, and decide about what could not be processed. Mount it in any framework that has
  * standard requests, or with `toNodeListener`. It holds no state, so you may also create one for each request. Throws `invalid-option`.
+ *
+ * @remarks
+ * Without a framework, use `createServer(toNodeListener(pages))`. If `who` returns `undefined`, the request gets 401.
+ *
+ * If the console stops halfway through a decision about many entries, your running service finishes it. If a colleague has
+ * decided about one of the counted entries meanwhile, the console retries none of them. A cancellation leaves the effects
+ * that were requested after its preview. To resend tens of thousands of effects, use the command, because a proxy may give
+ * up on the page.
+ *
+ * The console asks before it counts more than 5,000 messages, or searches more than 200,000 ids. It searches the history for
+ * at most five seconds, and waiting effects for two seconds at a time. The preview of a cancellation stops after ten
+ * seconds, and then shows the command to use.
  */
 export function inboxConsole(
   options: ConsoleOptions | ConsumerConsoleOptions,

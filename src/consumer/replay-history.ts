@@ -34,7 +34,13 @@ export interface HistoryRange {
   readonly type?: string | undefined;
 }
 
-/** The history as the source of a replay. */
+/**
+ * The history as the source of a replay.
+ *
+ * @remarks
+ * It works for a route without ids too. If one id came with two payloads, such as a thin and a full event, the replay gets
+ * the payload that was applied. If the replay's route ignores that payload, it gets the other.
+ */
 export interface FromHistory {
   /** `true` for all of it. */
   readonly history: true | HistoryRange;

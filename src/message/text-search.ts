@@ -57,6 +57,9 @@ const misread = (character: string): string =>
 /**
  * Returns a function that looks for a text in a body, in upper or lower case. It also looks behind the escapes of JSON, URLs, XML, HTML and
  * mails, and into Base64 and hex digits. Its time is linear in the body's size. Throws `invalid-option` for a blank text, which every body would match.
+ *
+ * It also decodes forms, EDIFACT escapes, lists of bytes and quoted-printable, through up to 12 nested encodings. A body
+ * with more of them, or with a part such as gzip or a PDF in Base64, is `not-text`.
  */
 export function textSearch(text: string): (body: SearchedBody) => SearchResult {
   if (typeof text !== "string" || text.trim() === "")

@@ -89,6 +89,15 @@ export interface Admin extends Added<AdminAdditions> {
    * Keeps all processes of a consumer from starting handlers, within two seconds. Resolves with false if it was paused already.
    * `{ consumer, route }` pauses one route, and `{ destination }` keeps relays from sending there.
    * Rejects with `invalid-option` for a name that has never been used in this inbox.
+   *
+   * @remarks
+   * Paused work does not count as stuck. `inbox status` and `inbox doctor` exit with 3, and `onProblem` is called once.
+   * Health stays `ok`, or returns to `ok` within about 15 seconds. With many schemas, a tenant without waiting effects keeps
+   * its last health status until its next effect.
+   *
+   * If `process` or `processBatch` cannot read the table `decision`, it proceeds with a warning. While the schema `inbox` is
+   * locked, each process uses the pause state that it last read, so a process that starts during the lock does not see the
+   * pause.
    */
   pause(consumer: string | Pausable, decider: Decider): Promise<boolean>;
   /** Ends one pause. Resolves with false if there was none. The pause of a consumer and that of its route are independent. */
@@ -103,7 +112,13 @@ export interface Admin extends Added<AdminAdditions> {
    */
   find(text: string): Promise<readonly Found[]>;
 
-  /** What is stored and not processed yet, in order. */
+  /**
+   * What is stored and not processed yet, in order.
+   *
+   * @remarks
+   * `listWaiting` and `countWaiting` ignore `text`, `since` and `until`, with a warning. `searchWaiting` and `retryNow` take
+   * these filters.
+   */
   listWaiting(options?: WaitingListOptions): Promise<readonly WaitingRow[]>;
   /** How many waiting messages and effects match. */
   countWaiting(filter?: WaitingFilter): Promise<number>;
@@ -179,6 +194,13 @@ export interface Admin extends Added<AdminAdditions> {
    * Erases the payload of a message wherever it is kept, for good: in quarantine, in the response, in errors, and in what is kept of its
    * effects. Its id stays, so a redelivery is still recognized. Rejects with `identity-unknown`, or with `decision-needs` if it is not
    * processed yet and `discard` is not set, or if one of its effects is not sent yet.
+   *
+   * @remarks
+   * With many schemas, it erases nothing in the default schema. The command tells you if a duplicate or an unreadable
+   * delivery is there.
+   *
+   * An unreadable delivery has no id, so the command only lists such entries for you to check. One entry may hold many
+   * events. To delete it, decide about it, and then purge it.
    */
   erase(consumer: string, identity: Identity, decider: Decider, options?: EraseOptions): Promise<Erased>;
 }
@@ -200,7 +222,18 @@ interface AdminAdditions {
   resend(filter: ResendFilter, decider: Decider, options: ResendOptions): Promise<Resent>;
   /** The routes and destinations that someone has paused. `consumers` has the pauses of whole consumers. */
   pausedParts(): Promise<readonly PausedPart[]>;
-  /** What waits for each route of the declared consumers. Counting ends at 10,000, and `atLeast` says where it did. */
+  /**
+   * What waits for each route of the declared consumers. Counting ends at 10,000, and `atLeast` says where it did.
+   *
+   * @remarks
+   * Each process of a declared consumer records the names of its routes in the database, so the commands and the console
+   * show routes without your module. If you give them the module, they go by its routes and `formerNames`, even before you
+   * deploy it. Once a message is applied, only the history is sure to know its route.
+   *
+   * `inbox status` and the metrics also count up to 10,000 messages for each route, and the console up to 5,000. For
+   * messages in quarantine or behind another, that limit is for all routes together, so "0+" means that a route may have
+   * some. Set alerts on the consumer's metrics, which count all messages.
+   */
   routes(): Promise<readonly RouteStatus[]>;
   /** Searches what waits, also by a text or a time, and shows the beginning of each payload. The page says what it has not searched. */
   searchWaiting(options?: WaitingSearchOptions): Promise<WaitingPage>;
@@ -219,7 +252,30 @@ interface AdminAdditions {
   giveUp(search: WaitingSearch, decider: Decider, options: GiveUpOptions): Promise<GivenUp>;
   /** The consumers that have the payload of a message or an answer to it, such as an archive. `erase` reaches one consumer a call. */
   keptBy(identity: Identity): Promise<readonly string[]>;
-  /** Erases all messages with a text, a key or a tenant, and says what it has left. Rejects with `count-changed` if more than `atMost` match. */
+  /**
+   * Erases all messages with a text, a key or a tenant, and says what it has left. Rejects with `count-changed` if more than
+   * `atMost` match.
+   *
+   * @remarks
+   * A correction cannot read an erased message, and a redelivery does not get its stored response. A search reaches more or
+   * less than the matching messages in these cases:
+   * - It covers the consumer's former names and its corrections. If two events had one id before and after a rename, erasing
+   *   either reaches what a correction has kept under that id. So settle the correction's quarantine before you set
+   *   `discard`.
+   * - An effect whose own content matches is erased, unless its producer is another consumer. An effect with an `id` from
+   *   your handler also goes with its message, unless other messages shared that transaction, or the route keeps no ids.
+   * - An error that quotes the text is erased even if its message does not match, because one error can fail a batch. That
+   *   message keeps its payload.
+   * - A conflict may be another customer's event, so it is erased only if its own content matches.
+   * - With `idempotent()` or `versions()`, events with the same id, producer and tenant lose their history together. A
+   *   search spares those that are not processed yet, unless they wait in a correction.
+   * - A message that was applied without a history is found only by its response, errors, effects or tenant.
+   * - Encrypted bytes in Base64 look like a signature. Below 1 KB, they count as searched if they stand inside a longer text
+   *   or in a field such as `token`. Outside fields such as `data` or `body`, so do values of up to 64 bytes, and Base64url
+   *   below 1 KB.
+   * - If a handler calls this method, its own message is left out. If that message matches and will enter the history,
+   *   `isComplete` is false.
+   */
   eraseMatching(
     consumer: string,
     search: EraseSearch,

@@ -80,6 +80,13 @@ const notFailures: readonly unknown[] = [undefined, "handler-deferred", "payload
  * Gives retries that keep failing a limited part of a worker's lanes, or of a relay's calls. Each failure halves the room of its group and of
  * its tenant, and each success doubles it. Without room there are only probes, for which groups and tenants take turns. The other retries go back
  * to the queue, until there is room. It does no I/O.
+ *
+ * A group holds the retries with one type and one error code. First attempts are never limited, and a retry that is put back
+ * uses no attempt. A tenant's success lifts only its own limit. Within a tenant, three of four probes go to messages that
+ * have not been retried yet.
+ *
+ * A relay limits slow failures to a quarter of a destination's `concurrency`. Batches and recipients have their own limits.
+ * Imports, replays and scheduled calls have no limit, because they have to finish.
  */
 export class RetryLimit {
   readonly #lanes: number;

@@ -5,23 +5,55 @@ import { tuned } from "../util/tuning.ts";
 
 /** When a failed message or effect is tried again. */
 export interface RetryOptions {
-  /** The wait before the second attempt, in milliseconds. It doubles with each further attempt. Default 1,000. */
+  /**
+   * The wait before the second attempt, in milliseconds. It doubles with each further attempt. Default 1,000.
+   *
+   * @remarks
+   * Jitter shortens each delay at random by up to half. If retries are due while new messages arrive, a route alternates
+   * between the two. A message holds no connection while it waits.
+   *
+   * After ten deadlocks, lock timeouts or serialization failures in a row, the outcome is `busy`, and the message is retried
+   * after a short delay.
+   */
   readonly delayMs?: number | undefined;
   /** The longest wait between two attempts, in milliseconds. Default 300,000. */
   readonly maxDelayMs?: number | undefined;
   /**
    * The number of failed attempts after which a message goes to quarantine. Default 5. If you leave it out, a webhook that a receiver has
    * stored is retried for three days, as its sender would have done. If you state it, each HTTP call that times out or gets 429 uses an attempt.
+   *
+   * @remarks
+   * If you leave it out, these failures count as an outage, and use no attempts:
+   * - A refused connection, a DNS error, or an SQLSTATE that begins with 08, 53, 57P or 58. These never use an attempt.
+   * - A timeout of a call, if another message of the route has timed out in the last five minutes. If only one message times
+   *   out twelve times, and another of its type has succeeded each time, it uses attempts from then on. A stored webhook
+   *   then gets its three days.
+   * - An error with 429 in `status`, `statusCode` or `response.status`. A handler's own response with 429 is a refusal
+   *   instead. If only one message gets 429, it may be too large for the service, so with `process` or `order: "block"` it
+   *   ends as a single timeout does. A stored message keeps waiting, because the cause may be one customer's quota. So does
+   *   a message of an import, which logs what it waits for.
+   *
+   * A stored message goes to quarantine after 2,880 such failures, which take about a day. OpenAI's SDK and node-fetch can
+   * report the timeout of a signal as a plain abort, which uses an attempt, so use their `timeout` options.
    */
   readonly maxAttempts?: number | undefined;
   /**
    * How long after its first failed attempt a message may still be tried again, in milliseconds. The next
    * failure sends it to quarantine. Default: no limit. It also ends the retries of HTTP calls that time out or get 429.
+   *
+   * @remarks
+   * For timeouts and 429, the time counts from the message's first such failure. It does not end these retries while nearly
+   * every message fails.
    */
   readonly maxElapsedMs?: number | undefined;
   /**
    * While nearly every message fails, as after a bad deployment, no attempts are counted for so many milliseconds. 0 always counts
    * them. Default: one day, or 0 if `maxAttempts` is 1.
+   *
+   * @remarks
+   * While the circuit breaker is open, each process retries three stored messages a second. The failures are kept in
+   * PostgreSQL, separately for each schema, so they add up across restarts and scheduled calls. File imports and replays
+   * always count attempts, because they have to finish.
    */
   readonly maxOutageMs?: number | undefined;
 }

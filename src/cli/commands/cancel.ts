@@ -25,6 +25,10 @@ the same filter, and counts the results. Effects in quarantine stay there. The
 exit code is 3 unless every payload was searched and every match was cancelled.
 If you interrupt the command, run it again to cancel the rest.
 
+The result "changed" means that your program replaced the effect after the
+search, so it is not cancelled. "inbox decisions" shows the filter and how far
+the command got, but not the search text.
+
 Examples:
   $ inbox waiting --destination email --state scheduled
   $ inbox cancel reminder/17 --destination email --why "paid by phone"

@@ -18,6 +18,8 @@ The most urgent finding comes first.
 To get alerts, run it with --alert from cron every five minutes. An ongoing
 problem is reported only once.
 
+If the doctor cannot reach the database, --alert posts on every run.
+
 Exit code 3: the doctor found a problem.`;
 
 const checked =

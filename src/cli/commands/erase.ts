@@ -28,6 +28,11 @@ Instead of an id, pass --text, --key or --tenant to erase all matching messages
 in the history, the queue and the quarantine. Count them with --dry-run, then
 confirm the number with --at-most. The text or key is not recorded.
 
+With many schemas, a search covers all of them, and --at-most counts their
+matches together. The text is not recorded even if --why quotes it. A delivery
+without an id is found only by --text alone, and may hold other customers'
+events too.
+
 Examples:
   $ inbox erase --text jane@example.com --consumer accounting --dry-run
   $ inbox erase --text jane@example.com --consumer accounting \\

@@ -32,6 +32,11 @@ destination keeps a history.
 history, the queue and the quarantine. If an id is not found, but a key has that
 name, the command lists the key and still exits with 1.
 
+If you chose an effect's id yourself, only the transaction that requested it is
+known. The command lists up to five of that transaction's messages, unless the
+inbox holds over 200,000 ids. For a route that keeps no ids, it finds only
+effects without an id of yours, and only for destinations that are still in use.
+
 Examples:
   $ inbox explain order-17 --consumer accounting --producer shop
   $ inbox explain receipt-17 --destination email --producer shop

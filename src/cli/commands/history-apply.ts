@@ -23,6 +23,10 @@ Runs the module's handler, oldest message first. Each message is applied once,
 even if you run the command again or the sender redelivers it. Deploy the new
 handler first, so that your service stops ignoring these messages.
 
+The command skips a message that is still ignored, was erased or superseded, or
+has since been handled by a route. A message that fails stays ignored, and so do
+later messages with its key. Your service applies a waiting message later.
+
 Examples:
   $ inbox history apply --module shop.ts --type refund.created --dry-run
   $ inbox history apply --module shop.ts --type refund.created --at-most 3 \\

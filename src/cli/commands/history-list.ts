@@ -31,6 +31,11 @@ To see a payload, run: inbox explain ID
 does not search redacted fields. A search stops after five seconds and reports
 how far it got.
 
+A time needs its zone, and each filter takes one value. Whitespace around a
+value is trimmed, unless a stored message has exactly that value. With more than
+20 schemas, the command only names the schemas that it did not search
+completely, and exits with 3.
+
 Examples:
   $ inbox history list --key ch_123
   $ inbox history list --route stripe --outcome ignored

@@ -24,6 +24,15 @@ With --route, the consumer's other routes keep running. With --destination,
 handlers keep running, and their effects for that destination wait in order.
 Resume each pause separately.
 
+With --module, you can pause a route or destination before its first deployment.
+If several consumers have the same route name, name the consumer. A route stays
+paused if you rename it with formerNames. Pausing a destination affects all
+consumers in the schema.
+
+A paused Kafka source keeps its partitions. If another route stores a message,
+it waits behind the paused route's stored messages with that key, and so do all
+later ones.
+
 Examples:
   $ inbox pause accounting --why "the tax rates are wrong"
   $ inbox resume accounting --why "the rates are corrected"

@@ -41,6 +41,10 @@ Pass entry ids, or select open entries with a filter. With a filter, count the
 matches with --dry-run, then confirm the number with --expected. If the number
 differs, nothing changes.
 
+If two people decide about one entry, the first decision wins. If an entry
+without an id has the same payload as a repaired one, a retry of its group skips
+it. If it is not a duplicate, retry it by its number.
+
 Examples:
   $ inbox quarantine ${verb} 17 --why "..."
   $ inbox quarantine ${verb} --route refunds --dry-run

@@ -29,6 +29,14 @@ payloadSchema and the byType schema for its type.
 If an effect may have arrived, for example after a timeout, check with the
 destination first. Then pass --not-arrived.
 
+If the format cannot tell a part for certain, the command asks you to name it.
+For one event of a list, such as SendGrid's, name --id, --producer, --type,
+--key and --tenant, which may be "". The console cannot do that. Only an id that
+came with the message can be replaced by --id alone.
+
+A repair cannot move a message to another tenant's schema: discard it, and send
+it again. If its route was renamed, add the old name to formerNames.
+
 Examples:
   $ inbox quarantine show 17 --payload > fixed.json
   $ inbox quarantine repair 17 --payload fixed.json --dry-run

@@ -45,6 +45,15 @@ or another consumer. It needs an id column. The producer, tenant, time and
 payload columns are optional. In a query, $1 and $2 are the start and end of the
 time range. The command changes nothing.
 
+A file may be UTF-8 or UTF-16. It may have an id or a JSON object on each line,
+a JSON array of up to 64 MiB, or a table with a header, as CSV or as psql prints
+it. Write each time with its zone, unless it is a Unix time or the column's name
+ends with (UTC). If the column "time" is not the time of sending, ignore it with
+--column time=.
+
+If you extend --until to the present, a message on its way is "recent", or
+"missing" if its row has no time.
+
 Examples:
   $ inbox reconcile --module consumer.ts --producer payments --file sent.txt
   $ inbox reconcile --consumer accounting --producer payments --file sent.txt

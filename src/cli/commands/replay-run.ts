@@ -46,6 +46,18 @@ tenant and schema. To run a different handler, such as a correction, pass that
 handler as the argument and the consumer with --module. Without a declared
 consumer, specify the handler and format as for "inbox run".
 
+If the module declares the consumer that you rebuild, pass --of instead of
+--module. The command refuses the original's own handler, which would apply its
+changes twice. If you have removed what it wrote, add --allow-same-handler.
+
+A replay cannot filter by text, key or tenant. With --applied-by, the dry run's
+line "not in the source" counts only those versions. A replay of a part of the
+history has no such line, and warns of gaps instead.
+
+The order holds only within a route. If a refund waits behind a payment in the
+replay's quarantine, decide about the payment, replay the payments again, and
+then the refunds.
+
 Examples:
   $ inbox replay run balances.ts --route payments --projection balances@3 \\
       --source payments.ndjson

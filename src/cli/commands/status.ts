@@ -27,6 +27,12 @@ The report shows:
 has ignored messages. "at the broker" is a source's backlog, as last measured by
 the running processes.
 
+The number beside "running" counts the routes of all processes. A source is
+"starting", "progressing" or "stalled". Processes ask Kafka, RabbitMQ, NATS and
+SQS for the backlog every 15 seconds. For RabbitMQ and SQS, it includes the
+unacknowledged messages of only one process. With many schemas, look in the
+schema "inbox". With --json, the field is "backlog".
+
 Exit code 3 means one of the following. Run "inbox doctor" for advice.
   - A consumer or route is failing, or a route is refusing all requests.
   - Something is paused, needs a decision, or has been stuck for a minute.

@@ -48,6 +48,9 @@ a decision. It never takes an effect, or a message that has not failed or has
 asked for a delay. A blocked key stays blocked until you retry, repair or
 discard the entry. If you interrupt the command, run it again.
 
+--give-up waits for up to ten seconds for a message that is running. With many
+schemas, it needs --schema.
+
 Examples:
   $ inbox waiting --consumer accounting
   $ inbox waiting --route refunds

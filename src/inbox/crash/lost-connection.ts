@@ -14,6 +14,15 @@ import { createStoreWatch } from "../outage/store-watch.ts";
  * connection of every running message, so the message is first tried again alone, with a second connection
  * beside it as a witness. If the message loses its connection again, the witness shows whether the message
  * was the reason.
+ *
+ * If only the message's connection is lost, and the server is not shutting down, that uses an attempt. While the pool cannot
+ * spare a second connection, no attempt is used, and the message waits longer after each loss. So with a pool of one
+ * connection, it never reaches quarantine.
+ *
+ * A crash of the server uses an attempt only if the process was trying no other message in this way. After a crash, those
+ * messages are tried one at a time, and the others wait with the code `busy`. Nobody can see who crashed the server, so a
+ * message can lose an attempt through another process, or through a message of another route that had not lost a connection
+ * before.
  */
 export async function connectionLost(
   context: LaneContext,

@@ -11,7 +11,14 @@ const mostNamed = 20;
 const listOf = (some: readonly string[], count: number = some.length): string =>
   some.slice(0, mostNamed).join(", ") + (count > mostNamed ? ` and ${count - mostNamed} more` : "");
 
-/** Watches for messages that may come from an unreadable delivery. A message that the delivery's consumer knows by its id cannot. */
+/**
+ * Watches for messages that may come from an unreadable delivery. A message that the delivery's consumer knows by its id
+ * cannot.
+ *
+ * A projection or a rebuild is refused if the original has decided about such a delivery, and the source has a message that
+ * the original does not know. Any replay is refused if someone has repaired an unreadable delivery in its own quarantine,
+ * and it finds new messages.
+ */
 export async function watchDoubts(
   store: StoreCore,
   { kind, consumer, originals }: ReplayTarget & { readonly originals: readonly Original[] },

@@ -38,7 +38,12 @@ interface Search extends Period {
   readonly sample?: number | undefined;
 }
 
-/** Says what the history of a route lacks in a period, or may lack. Each sentence is one finding. */
+/**
+ * Says what the history of a route lacks in a period, or may lack. Each sentence is one finding.
+ *
+ * Ids do not name their route. So once this route has run without its history, the messages of another route without a
+ * history may be reported as missing.
+ */
 export async function findGaps(history: RouteHistory, search: Search): Promise<readonly string[]> {
   const { sample } = search;
   const period = {

@@ -26,7 +26,15 @@ interface RecallOptions {
   readonly basis: ReplayBasis;
 }
 
-/** Chooses by the policy, and then keeps the replay from taking a message that its name has taken before, or may have. */
+/**
+ * Chooses by the policy, and then keeps the replay from taking a message that its name has taken before, or may have.
+ *
+ * If May's replay is repeated in July, after its ids were deleted, it still skips what it has applied, because it keeps a
+ * permanent record of about 100 bytes for each message. There is no record of what the live consumer applied after the last
+ * replay, or of a killed replay that was not continued before its ids were deleted. The replay then warns, and names a date.
+ * A message without a record that was sent before that date goes to quarantine as `late`. If it has no timestamp, the time
+ * at which the original applied it counts.
+ */
 export async function recall(
   store: Store,
   target: ReplayTarget,

@@ -6,7 +6,14 @@ import { refuseOption } from "../../message/refuse-option.ts";
 import { showValue } from "../../message/show-value.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
 
-/** What happens to effects that the handler requests. `refuse`: the replay ends at the first one. `drop`: they are counted and not sent. */
+/**
+ * What happens to effects that the handler requests. `refuse`: the replay ends at the first one. `drop`: they are counted
+ * and not sent.
+ *
+ * @remarks
+ * `refuse` also ends the replay if the handler cancels or replaces an effect, through any outbox. With `drop`, `cancel` and
+ * `replace` return `unknown`.
+ */
 export type ReplayEffects = "refuse" | "drop" | "send";
 
 /** Builds a read model from the same messages, beside the original consumer. */

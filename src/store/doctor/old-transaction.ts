@@ -64,7 +64,14 @@ select a.kind, a.pid, a.name, quote_literal(a.name) as literal, a.state,
                 a.own >= age(nullif($2::text, '')::xid) or a.kind = 'session' and a.own > 10000000)
  order by a.since desc, a.own desc nulls last limit 1`;
 
-/** The oldest one that has been open for longer than `oldMs`. `oldId` comes from `oldTransactionId`. */
+/**
+ * The oldest one that has been open for longer than `oldMs`. `oldId` comes from `oldTransactionId`.
+ *
+ * PostgreSQL does not say how long a standby or a slot has held back vacuum, and hides the age of another role's
+ * transaction. So the doctor looks for a row that the inbox wrote over an hour ago, and that is newer than the holder's
+ * snapshot. That needs no extra privileges, but can take two more minutes. A logical slot is ignored, because its
+ * `catalog_xmin` holds back only the catalog.
+ */
 export const oldTransaction = async (
   store: StoreCore,
   oldMs: number,

@@ -18,7 +18,17 @@ import { readRouteNames } from "../queue/route-names.ts";
 /** How long something may fail or be overdue before it is stuck, in milliseconds. */
 export const stuckAfterMs = 60_000;
 
-/** Messages of a consumer, or effects for a destination, that have been failing or overdue for too long. */
+/**
+ * Messages of a consumer, or effects for a destination, that have been failing or overdue for too long.
+ *
+ * @remarks
+ * For messages that a process holds, the count is an estimate. The wait for a key counts too: if four handlers for one
+ * account take 25 seconds each, the last message is stuck. The inbox tracks at most 10,000 messages that wait for their
+ * sender, for each consumer.
+ *
+ * If messages are stuck at the broker, the health of all replicas is `stalled`. An idle replica stays `ok` while another one
+ * handles the messages. Health notices a locked table after 8 to 16 seconds.
+ */
 export interface Stuck {
   /** The consumer's name. `undefined` for effects. */
   readonly consumer: string | undefined;
