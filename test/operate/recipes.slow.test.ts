@@ -116,7 +116,8 @@ for (const kind of brokers) {
       /"p-3"/,
     );
 
-    await recipe(["operations/pausing.md", "pause accounting"]);
+    const wholeConsumer = { "--route": "", stripe: "accounting", "--module": "", "billing.ts": "" };
+    await recipe(["operating.md", "pause --route stripe"], wholeConsumer);
     await until(
       () => run.health(),
       ({ paused }) => paused,
@@ -124,7 +125,7 @@ for (const kind of brokers) {
     await queue.send([paying("p-5", "a", 1_000)]);
     assert.match(await recipe(["quarantine.md", "inbox status"], {}, 3), /accounting +paused/);
     assert.equal(await balance(), 111);
-    await recipe(["operations/pausing.md", "resume accounting"]);
+    await recipe(["operating.md", "resume --route stripe"], wholeConsumer);
     await until(async () => (await balance()) === 1_111);
 
     writeFileSync("sent.txt", "p-1\np-2\np-4\np-5\np-6\n");
