@@ -1,7 +1,7 @@
 import { publish } from "../../observe/events.ts";
 import type { BeginOptions, LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { areAllOver } from "../calls/begin-limit.ts";
-import { PoolRoom } from "../calls/pool-room.ts";
+import { DeadlockWatch } from "../calls/deadlock-watch.ts";
 import { isNested } from "../calls/lane-limit.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -40,14 +40,14 @@ export function beginBatch(
   const workLockTimeoutMs = way.shared ? sharedLockWaitMs : undefined;
   const { limit } = batch[0]!;
   limit?.reached("connecting");
-  const room = PoolRoom.of(store);
+  const watch = DeadlockWatch.of(store);
   // A call from a handler is what the last connection is kept for, and a chain has its connection already.
   const mayTakeLast = isNested() || lane?.chain.open === true;
-  const hasRoom = (): boolean => mayTakeLast || room.hasRoom || signal?.aborted === true;
+  const hasRoom = (): boolean => mayTakeLast || watch.hasRoom || signal?.aborted === true;
   const isWanted = (): boolean => {
     limit?.reached("connected");
     if (areAllOver(batch) || !hasRoom()) return false;
-    room.count(end);
+    watch.count(end);
     return true;
   };
   const options: BeginOptions = {
@@ -64,5 +64,5 @@ export function beginBatch(
     signal,
   };
   if (hasRoom()) return store.begin(name, options);
-  return room.untilRoom(() => !hasRoom() && !areAllOver(batch)).then(() => store.begin(name, options));
+  return watch.untilRoom(() => !hasRoom() && !areAllOver(batch)).then(() => store.begin(name, options));
 }

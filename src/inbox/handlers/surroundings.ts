@@ -1,7 +1,7 @@
 import type { Log } from "../../observe/log.ts";
 import type { Orm } from "../../orm/orm.ts";
 import type { TransactionEnd } from "../attempt/transaction-end.ts";
-import { PoolRoom } from "../calls/pool-room.ts";
+import { DeadlockWatch } from "../calls/deadlock-watch.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Interrupt } from "./interrupt.ts";
 
@@ -11,7 +11,7 @@ export interface Surroundings {
   readonly log: Log;
   /** Missing if the transaction never commits, as in a dry run. */
   readonly end: TransactionEnd | undefined;
-  /** Tells `PoolRoom` that a handler may wait for a second connection. */
+  /** Tells `DeadlockWatch` that a handler may wait for a second connection. */
   readonly borrow: () => void;
   /** Called when a handler asks this pool for a connection. Default: the pool of its ORM. */
   readonly onBorrow: (pool?: object) => void;
@@ -26,7 +26,7 @@ export function surroundingsOf(
   const { orm, log, handlerTimeoutMs } = context.settings;
   const borrow = (): void =>
     end &&
-    PoolRoom.of(context.store).borrow(end, { store: context.store, log, handlerTimeoutMs }, (error) =>
+    DeadlockWatch.of(context.store).borrow(end, { store: context.store, log, handlerTimeoutMs }, (error) =>
       interrupt.end(error),
     );
   return { orm, log, end, borrow, onBorrow: (pool) => void (isLanePool(context, pool) && borrow()) };
