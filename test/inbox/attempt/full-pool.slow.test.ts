@@ -6,6 +6,7 @@ import postgresJs from "postgres";
 import { createInbox, postgres } from "../../../src/index.ts";
 import { createRelay } from "../../../src/relay.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
+import { copiedDatabase } from "../../support/copied-database.ts";
 import { keepLog } from "../../support/log.ts";
 import { inboxDatabase } from "../../support/postgres.ts";
 import { gate, until } from "../../support/wait.ts";
@@ -17,7 +18,8 @@ for (const [others, runs] of [
   ["ask for connections too", 2],
 ] as const)
   test(`a handler that asks its full pool for a connection runs ${runs} times if the others ${others}`, async (t) => {
-    const { inboxWith, pool } = await testInbox(t, {}, { max: 3 });
+    // The inbox counts who waits for a lock in the whole database, so other tests must not use it.
+    const { inboxWith, pool } = await testInbox(t, {}, { max: 3, url: await copiedDatabase(t, []) });
     const inbox = inboxWith({ orm: pool });
     const begun: string[] = [];
     const outcomes = await Promise.all(
