@@ -24,7 +24,7 @@ import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import { checkLines, GivesWay, isOnTrial } from "../stored-webhooks/give-way.ts";
 import { mayBeStored } from "../stored-webhooks/webhook-rules.ts";
-import type { AttemptState } from "./attempt-state.ts";
+import type { Attempt, Begun, Claim } from "./attempt-progress.ts";
 import { beginBatch } from "./begin-batch.ts";
 import { KeyTurn, shortWaitMs } from "./key-turn.ts";
 import { KeyWait } from "./key-wait.ts";
@@ -32,81 +32,93 @@ import { withFreeKeys } from "./put-back.ts";
 import { readPayloads } from "./read-payloads.ts";
 import { renewPause } from "./renew-pause.ts";
 
-/**
- * Begins the transaction. Keys come before the claim, so that no id is held during a long wait for a key. If others have some of the keys,
- * it may roll back, and resolves with the batches to try instead.
- */
-export async function begin(state: AttemptState): Promise<readonly Batch[] | undefined> {
-  const { context, given, way, lane, turn, wait, end, handles } = state;
-  // In a chain, the answer to another message's COMMIT would wait with the claim.
-  state.waitsInClaim =
-    turn !== undefined && given.length === 1 && KeyWait.isContended(context) && lane?.chain.open !== true;
-  const tx = (state.tx = await beginBatch(context, given, {
-    way,
-    lane,
-    turn: handles ? turn : undefined,
-    end,
-  }));
-  if (handles && turn?.hasSeveral === true) {
-    const held = await tx.tryKeys();
-    if (held.size > 0) context.pace.missedKey();
-    const parts = withFreeKeys(context, given, { lane, held });
-    if (parts.length !== 1) return await tx.rollback().then(() => parts);
-    state.batch = parts[0]!;
-  } else if (wait?.hasMissed === true) await wait.lock(tx, true);
-  return undefined;
+/** Begins the transaction. */
+export async function begin({ context, given, way, lane, keys, end, handles }: Attempt): Promise<Begun> {
+  // In a chain, the claim is sent together with the previous message's COMMIT. If it waited for a key, the answer to that COMMIT would wait too.
+  const waitsInClaim =
+    keys !== undefined && given.length === 1 && KeyWait.isContended(context) && lane?.chain.open !== true;
+  const tx = await beginBatch(context, given, { way, lane, turn: handles ? keys?.turn : undefined, end });
+  return { step: "begun", tx, batch: given, waitsInClaim };
 }
 
 /**
- * Stores the ids, and resolves with how many messages are new. Duplicates are answered first, so that they never wait for a key. The pause
- * is read last, because the wait for a key may be long.
+ * Locks the keys before the claim, if there are several or one was held at the last attempt. Otherwise the ids would be held during a long
+ * wait for a key, and each duplicate would wait too. Resolves with the batches to try, without the messages whose keys others have.
+ * Only a single batch may go on in this transaction.
  */
-export async function claim(state: AttemptState): Promise<number> {
-  const { context, claiming, given, batch, turn, handles } = state;
-  const tx = state.tx!;
-  const begunAt = performance.now();
+export async function lockKeys(attempt: Attempt, { tx }: Begun): Promise<readonly Batch[]> {
+  const { context, given, lane, keys, handles } = attempt;
+  if (handles && keys?.turn.hasSeveral === true) {
+    const held = await tx.tryKeys();
+    if (held.size > 0) context.pace.missedKey();
+    return withFreeKeys(context, given, { lane, held });
+  }
+  if (keys?.hasMissed === true) await keys.wait.lock(tx, true);
+  return [given];
+}
+
+/** Stores the ids, and resolves with which messages are new. */
+export async function claim({ context, claiming, keys }: Attempt, begun: Begun): Promise<Claim> {
+  const { tx, batch, waitsInClaim } = begun;
+  const sentAt = performance.now();
   const send = (): Promise<Claimed> => claiming.claim(context, tx, batch);
-  const claimed = await (state.waitsInClaim
-    ? (state.wait ??= new KeyWait(context, turn!)).inClaim(tx, send)
-    : send());
-  state.claimed = claimed;
+  const claimed = await (waitsInClaim && keys !== undefined ? keys.wait.inClaim(tx, send) : send());
+  return { step: "claimed", tx, batch, claimed, sentAt };
+}
+
+/**
+ * Answers the duplicates, and then gets the key for the new messages. In the other order, a duplicate would wait for a key that it does not
+ * need. The pause is read last, because it may have begun during the wait for the key. Resolves with how many messages are new.
+ */
+export async function finishClaim({ context, given, keys, handles }: Attempt, claim: Claim): Promise<number> {
+  const { tx, claimed } = claim;
   const beginning = tx.begun();
   if (beginning !== undefined) await beginning;
-  const fresh = noteClaim(context, batch, { claimed, begunAt });
+  const fresh = noteClaim(context, claim);
   checkLines(tx, given, claimed);
-  if (handles && fresh > 0 && !tx.hasKeys())
-    await (state.wait ??= new KeyWait(context, turn!)).lock(tx, false);
-  if (handles && fresh > 0 && context.pause.isOutdated) await renewPause(context, tx);
+  if (!handles || fresh === 0) return fresh;
+  if (keys !== undefined && !tx.hasKeys()) await keys.wait.lock(tx, false);
+  if (context.pause.isOutdated) await renewPause(context, tx);
   return fresh;
 }
 
 /** Whether the claim has left messages that may run now. `fresh`: how many are new. */
-export const mayHandle = ({ context, claimed, handles }: AttemptState, fresh: number): boolean =>
-  claimed!.open.length > 0 && (fresh === 0 || handles) && !context.pause.isOn && mayBegin(claimed!.open);
+export const mayHandle = (
+  { context, handles }: Attempt,
+  { claimed: { open } }: Claim,
+  fresh: number,
+): boolean => open.length > 0 && (fresh === 0 || handles) && !context.pause.isOn && mayBegin(open);
 
-/** Runs the handlers of the new messages. The write lock is asked for first, so that their statements queue behind it. */
-export function handle(state: AttemptState): Promise<Work> {
-  const { context, way, lane, turn, tx } = state;
-  state.briefUse?.beginHandler();
-  if (way.plain !== undefined && lane?.writeLock !== undefined)
-    state.missedWriteLock = tx!.queueBehind(lane.writeLock, context.settings.maxTransactionMs + shortWaitMs);
-  // Handlers that share unasked cannot await a call, so their calls wait like any others.
-  return KeyTurn.during(way.plain === undefined ? turn : undefined, runNew.bind(undefined, state));
+/** Asks for the lane's write lock, if it has one. The handlers' statements then queue behind that request, which saves a round trip. */
+export function queueForWriteLock({ context, way, lane }: Attempt, claim: Claim): Claim {
+  if (way.plain === undefined || lane?.writeLock === undefined) return claim;
+  const waitMs = context.settings.maxTransactionMs + shortWaitMs;
+  return { ...claim, missedWriteLock: claim.tx.queueBehind(lane.writeLock, waitMs) };
+}
+
+/** Runs the handlers of the new messages. */
+export function handle(attempt: Attempt, claim: Claim): Promise<Work> {
+  attempt.briefUse?.beginHandler();
+  // A handler that awaits a call of the inbox with its own key would wait for itself, so the call borrows that key. A handler that only
+  // returns plain statements awaits nothing. Its calls are therefore not tied to it, and wait for the key like any other message.
+  const turn = attempt.way.plain === undefined ? attempt.keys?.turn : undefined;
+  return KeyTurn.during(turn, runNew.bind(undefined, attempt, claim));
 }
 
 /**
  * Commits the ids together with the handlers' work. Before that, it gives back the ids of messages that have not run, or they would count as
  * applied. Callbacks run afterwards, while the key is still held.
  */
-export async function commit(state: AttemptState, work: Work): Promise<void> {
-  const { context, claiming, batch, way, lane, turn, end } = state;
-  const tx = state.tx!;
+export async function commit(attempt: Attempt, { tx, batch, claimed }: Claim, work: Work): Promise<void> {
+  const { context, claiming, way, lane, keys, end } = attempt;
+  const turn = keys?.turn;
   if (way.shared) await checkShared(context, { tx, way }, work);
   if (work.ran.some(isOnTrial)) await endTrial(work);
-  if (work.ran.length < state.claimed!.open.length) await claiming.release(tx, work);
+  if (work.ran.length < claimed.open.length) await claiming.release(tx, work);
   // Callbacks may need the connection, and whatever else is left needs the lane.
   const isLast = work.callbacks.length === 0 && work.ran.length === batch.length;
-  // Its lender waits from `close` to the commit, so no statement may still need the lender's rows then.
+  // This message may have borrowed its key from the handler that passed it on. After `close`, that handler's transaction does not end before
+  // this one has committed. A statement that still waited for one of that handler's rows would then be in a deadlock that PostgreSQL cannot see.
   if (turn?.isCovered === true) await succeeded(work.statements);
   const borrowing = turn?.close();
   if (borrowing !== undefined) await waitForBorrowers(context, borrowing);
@@ -125,21 +137,17 @@ export async function commit(state: AttemptState, work: Work): Promise<void> {
  * Frees the key, so that a caller's next message finds it free, and gives the messages of the committed transaction their outcomes. After a
  * crash here the broker delivers them again, and their claims show that they are done.
  */
-export function answer({ context, turn }: AttemptState, { ran, results, behind }: Work): void {
-  turn?.end();
+export function answer({ context, keys }: Attempt, { ran, results, behind }: Work): void {
+  keys?.end();
   for (let i = 0; i < ran.length; i++)
     settle(context, ran[i]!, { outcome: "applied", settle: "ack", result: results[i] });
   for (const item of behind) settle(context, item, { outcome: "stored", settle: "ack", waitsFor: "key" });
 }
 
 /** Answers the messages that were known. Returns how many need their handler. */
-function noteClaim(
-  context: LaneContext,
-  { length: size }: Batch,
-  { claimed, begunAt }: { readonly claimed: Claimed; readonly begunAt: number },
-): number {
+function noteClaim(context: LaneContext, { batch: { length: size }, claimed, sentAt }: Claim): number {
   const fresh = claimed.open.length - claimed.behind.size;
-  publish("claimed", { consumer: context.name.consumer, size, fresh, ms: performance.now() - begunAt });
+  publish("claimed", { consumer: context.name.consumer, size, fresh, ms: performance.now() - sentAt });
   answerKnown(context, claimed.known);
   context.sharing.claimed(size, fresh);
   return fresh;
@@ -153,15 +161,12 @@ export const waitForBorrowers = (context: LaneContext, commits: Promise<unknown>
  * Reads the payloads of the new messages and runs their handlers. Throws a `Blame` if the work cannot be
  * committed.
  */
-async function runNew(state: AttemptState): Promise<Work> {
-  const { context, way, turn, end } = state;
-  const tx = state.tx!;
-  const claimed = state.claimed!;
+async function runNew({ context, way, keys, end }: Attempt, { tx, claimed }: Claim): Promise<Work> {
   const { open, behind, later } = claimed;
   const resting = mayBeStored(open[0]!) ? busyLoop.rest() : undefined;
   if (resting !== undefined) await resting;
   const interrupt = new Interrupt(context, tx, open);
-  if (turn !== undefined) turn.interrupt = (error) => interrupt.end(error);
+  if (keys !== undefined) keys.turn.interrupt = (error) => interrupt.end(error);
   try {
     const aside = behind.size > 0 || (later !== undefined && later.size > 0);
     const fresh = aside ? open.filter((item) => !behind.has(item) && later?.has(item) !== true) : open;
