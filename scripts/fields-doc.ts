@@ -12,7 +12,7 @@ The fields of every option, message and result, by subject. The [API reference](
 \`npm run docs\` writes these pages from the comments in \`src/\`.
 `;
 
-/** If a type has so many fields of another table, it names them and links to that table. */
+/** If a result has so many fields of another table, it names them and links to that table. Options always link. */
 const sharedFrom = 8;
 
 const isOptions = ({ symbol }: DocumentedType): boolean =>
@@ -29,6 +29,9 @@ interface Table {
   readonly fields: readonly Field[];
 }
 
+const isSame = (one: Field, other: Field): boolean =>
+  one.declaration === other.declaration && one.name === other.name && one.meaning === other.meaning;
+
 /** The text of `docs/reference/options.md` and of a page for each subject, by path. They are made from the types and their comments. */
 export function optionsDocuments(
   checker: ts.TypeChecker,
@@ -44,16 +47,27 @@ export function optionsDocuments(
   };
   const [declared, lower] = [declaredTypes.map(named), lowerLevelTypes.map(named)];
   const others = tables.filter((table) => !declared.includes(table) && !lower.includes(table));
-  // The table that describes a field: one of the declared consumer, or else that of the interface which has it first-hand.
-  const homeOf = ({ declaration }: Field): DocumentedType | undefined =>
-    declared.find(({ fields }) => fields.some((field) => field.declaration === declaration))?.type ??
-    types.find(({ symbol }) => symbol.declarations?.some((one) => one === declaration.parent));
   const inOrder = [
     ...declared,
     ...lower,
     ...others.filter(({ type }) => isOptions(type)),
     ...others.filter(({ type }) => !isOptions(type)),
   ];
+  // The table that describes a field: one of the declared consumer, or else that of the interface which has it first-hand.
+  const homeOf = (field: Field, { type: own }: Table): DocumentedType | undefined => {
+    const all = inOrder
+      .filter(({ fields }) => fields.some((one) => isSame(one, field)))
+      .map(({ type }) => type);
+    const ofConsumer = all.find((type) => declaredTypes.includes(type.title));
+    const firstHand = all.find(({ symbol }) =>
+      symbol.declarations?.some((one) => one === field.declaration.parent),
+    );
+    if (!isOptions(own)) return ofConsumer ?? firstHand;
+    // The options of each destination thus link to DeliveryOptions alone, although a declared destination has most of them too.
+    const isUsual =
+      firstHand !== undefined && isOptions(firstHand) && !lowerLevelTypes.includes(firstHand.title);
+    return isUsual && !declaredTypes.includes(own.title) ? firstHand : (ofConsumer ?? firstHand);
+  };
   const tablesOf = (subject: Subject): readonly Table[] =>
     inOrder.filter(({ type }) => subjectOf(type) === subject);
   const pages = subjects.map((subject): [string, string] => [
@@ -87,16 +101,19 @@ export function optionsDocuments(
 interface Page {
   readonly checker: ts.TypeChecker;
   readonly types: readonly DocumentedType[];
-  readonly homeOf: (field: Field) => DocumentedType | undefined;
+  readonly homeOf: (field: Field, table: Table) => DocumentedType | undefined;
 }
 
-function section({ type, fields: all }: Table, { checker, types, homeOf }: Page): readonly string[] {
-  const shared = [...new Set(all.map(homeOf))]
+function section(table: Table, { checker, types, homeOf }: Page): readonly string[] {
+  const { type, fields: all } = table;
+  const takesOptions = isOptions(type) || all.some(({ usual }) => usual !== undefined);
+  // A required option is described wherever it is required.
+  const homes = all.map((field) => (takesOptions && !field.isOptional ? undefined : homeOf(field, table)));
+  const shared = [...new Set(homes)]
     .filter((home) => home !== undefined)
-    .map((home) => ({ home, fields: all.filter((field) => homeOf(field) === home) }))
-    .filter(({ home, fields }) => home !== type && fields.length >= sharedFrom);
+    .map((home) => ({ home, fields: all.filter((_, at) => homes[at] === home) }))
+    .filter(({ home, fields }) => home !== type && (takesOptions || fields.length >= sharedFrom));
   const fields = all.filter((field) => !shared.some((one) => one.fields.includes(field)));
-  const takesOptions = isOptions(type) || fields.some(({ usual }) => usual !== undefined);
   // The type's name makes the heading's anchor unique, and tells the results of a search apart.
   const option = ({ name, type: written, isOptional, usual, meaning }: Field): readonly string[] => [
     `### ${type.symbol.name}.${name}`,

@@ -59,14 +59,14 @@ test("every field of an option or result type has a meaning", () => {
   );
 });
 
-test("an option has a heading, a meaning, a type and a default, also if it is inherited or in a variant of a union", () => {
+test("an option has a heading, a meaning, a type and a default, also if it is in a variant of a union", () => {
   assert.match(
     fieldsIn("brokers", "NdjsonOptions"),
     /^### NdjsonOptions\.maxLineBytes\n\nThe longest line.*\n\nType: `number`\. Default: 16 MiB\.$/m,
   );
   assert.match(
-    fieldsIn("monitoring", "ConsoleOptions"),
-    /^### ConsoleOptions\.redact\n\n.+\n\nType: `string\[\]`/m,
+    fieldsIn("quarantine", "RedactionOptions"),
+    /^### RedactionOptions\.redact\n\n.+\n\nType: `string\[\]`/m,
   );
   assert.match(
     fieldsIn("handlers", "FingerprintOptions"),
@@ -83,6 +83,29 @@ test("a type with many fields of another type names them, and the declared consu
   assert.match(
     fieldsIn("lower-level", "InboxOptions"),
     /^It has these fields of \[ConsumerDefinition\].*`handlerTimeoutMs`/m,
+  );
+});
+
+test("each inherited option links to a section that describes it", () => {
+  const pages = Object.keys(referencePages(api)).filter((path) => path.includes("/options/"));
+  const links = pages.flatMap((page) => [
+    ...read(page).matchAll(/^It has these fields of \[(.+?)\]\(([\w-]+)\.md#.+?\): (.+)\.$/gm),
+  ]);
+  assert.ok(links.length > 50, `${links.length} links`);
+  const missing = links.flatMap(([, type = "", subject = "", names = ""]) =>
+    names
+      .split(", ")
+      .map((name) => name.slice(1, -1))
+      .filter(
+        (name) =>
+          !new RegExp(`^(### \\w+\\.${name}$|\\| \`${name}\\??\`)`, "m").test(fieldsIn(subject, type)),
+      )
+      .map((name) => `${type}.${name}`),
+  );
+  assert.deepEqual(missing, []);
+  assert.match(
+    fieldsIn("monitoring", "ConsoleOptions"),
+    /^It has these fields of \[RedactionOptions\].*`redact`/m,
   );
 });
 
