@@ -12,7 +12,7 @@ const root = resolve(import.meta.dirname, "..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 
 const documents = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "examples/two-services/README.md"].concat(
-  ["RELEASING.md", "OLDER-RELEASES.md", "src/compat/README.md", "test/system/README.md"],
+  ["RELEASING.md", "OLDER-RELEASES.md", "bench/README.md", "src/compat/README.md", "test/system/README.md"],
   ["docs", "contributing"].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
       .filter((path) => path.endsWith(".md"))
