@@ -37,7 +37,7 @@ export type WithNames<Options, More = never> = {
     : Options[Name];
 };
 
-/** Changes of rows from Debezium. */
+/** Changes of rows from Debezium. The producer is the table that has changed, and the key is the Kafka key. */
 export const debeziumChange = ({
   heartbeatPrefix,
   ...options

@@ -13,8 +13,12 @@ import type { MakeSource } from "./route-definition.ts";
 import { checkSourceTenant, forRoute } from "./route-message.ts";
 
 /**
- * Gives messages to one route from your own code. The route's format finds the tenant, key, type and time that you leave out. A call rejects
- * with `invalid-option` if the format finds another producer, id or tenant than yours, or if the consumer cannot be opened.
+ * Gives messages to one route from your own code. The route's format finds the tenant, key, type and time that you leave
+ * out. A call rejects with `invalid-option` if the format finds another producer, id or tenant than yours, or if the
+ * consumer cannot be opened.
+ *
+ * @remarks
+ * For the messages of another producer, add a route with the same handler.
  */
 export interface Route {
   /** The route's name. */

@@ -45,7 +45,11 @@ export interface VersionsOptions {
    * are fine if an entity never changes twice in one.
    */
   readonly version: (message: Message) => number | bigint | string | null | undefined;
-  /** Whether to report versions that are left out. The message is applied all the same. Default `false`. */
+  /**
+   * Whether to report versions that are left out. The message is applied all the same. Default `false`.
+   *
+   * If version 9 follows version 7, the inbox logs the gap, and emits the event `version-gap`.
+   */
   readonly expectNext?: boolean | undefined;
 }
 
@@ -66,10 +70,14 @@ export interface OffsetsOptions {
 export const ids = (): IdsProtection => ({ kind: "ids" });
 
 /**
- * Remembers the newest version of each entity, and applies a message only if its version is newer. For messages that carry the
- * whole state of something. It costs a row an entity. Older versions are `superseded`, so a change that only they contain is
- * lost. It cannot see that two different messages have the same version: the second one is a `duplicate`. Throws
- * `invalid-option`.
+ * Remembers the newest version of each entity, and applies a message only if its version is newer. For messages that carry
+ * the whole state of something. It costs a row an entity. Older versions are `superseded`, so a change that only they
+ * contain is lost. It cannot see that two different messages have the same version: the second one is a `duplicate`.
+ * Throws `invalid-option`.
+ *
+ * @remarks
+ * If a message has no key, its entity is the key. If a message fails, later messages do not wait for its retry. An ignored
+ * message does not move its entity's version, so `expectNext` reports a gap for it.
  */
 export function versions(options: VersionsOptions): VersionsProtection {
   checkNames("versions: ", options, { entity: true, version: true, expectNext: true });
@@ -105,9 +113,13 @@ export function offsets(options: OffsetsOptions = {}): OffsetsProtection {
 }
 
 /**
- * Remembers nothing, and runs the handler for each delivery. For handlers whose repetition changes nothing, such as
- * `set status = 'shipped'`. Only messages that fail or wait cost a row. It cannot see that an old message comes again after a
+ * Remembers nothing, and runs the handler for each delivery. For handlers whose repetition changes nothing, such as `set
+ * status = 'shipped'`. Only messages that fail or wait cost a row. It cannot see that an old message comes again after a
  * newer one, and then undoes it: use `versions` if that matters.
+ *
+ * @remarks
+ * Not every duplicate runs the handler. `accept` stores each id once, and returns `duplicate` after that message is
+ * applied. A duplicate that arrives while the same process is handling an earlier delivery shares its outcome.
  */
 export const idempotent = (): IdempotentProtection => ({ kind: "idempotent" });
 

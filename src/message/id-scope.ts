@@ -6,7 +6,13 @@ import type { FingerprintMode } from "./fingerprint.ts";
 import { withFormerIdentity } from "./former-identity.ts";
 import { isRejected, type Message, type Received } from "./message.ts";
 
-/** What tells an event from others that have its id. The second id is the first one, a colon, and this name. */
+/**
+ * What tells an event from others that have its id. The second id is the first one, a colon, and this name.
+ *
+ * Two payloads with one id and one scope are still a conflict. So is any other event with a known id if the consumer has
+ * `fingerprint: { by: "bytes" }`, or if it is passed to `acceptInTransaction` or `processInTransaction`, because it gets
+ * no new second id there.
+ */
 export type IdScope = string;
 
 /** The header in which the history keeps the second id of an ignored message. The message may need it when it is applied. */

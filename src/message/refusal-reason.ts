@@ -20,7 +20,23 @@ export const likelyCauses = {
   "database-unavailable": "the database did not answer, took no writes, or had no free connection",
 } as const;
 
-/** Why a route has refused a request. Later releases may add reasons. */
+/**
+ * Why a route has refused a request. Later releases may add reasons.
+ *
+ * @remarks
+ * The reasons have these statuses:
+ * - 400: `header-repeated`, `idempotency-key`, `unreadable` and `body-incomplete`, which can also be 408. A verified
+ *   webhook that cannot be read goes to quarantine instead.
+ * - 401: `signature-invalid`, `signature-missing`, `timestamp-stale` and `not-authenticated`. A caller gets the same
+ *   response for the first three. Any refusal by your own `verify`, or of a Pub/Sub token, counts as `signature-invalid`.
+ * - 403: `other-tenant`. 405: `method-not-allowed`. 413: `too-large`. 415: `encoding-not-supported`.
+ * - 503: `receiver-error`, `paused` and `database-unavailable`, which can also be 500, and is counted when the database is
+ *   back. The last two never make a route count as refusing.
+ * - `other` is a 4xx status of your own `webhook.receiver`. Its 401 and 403 count as `not-authenticated`, and its 405 and
+ *   413 as above.
+ *
+ * A load balancer's probe is not counted: a GET, HEAD or OPTIONS request without the sender's signature.
+ */
 export type RefusalReason = keyof typeof likelyCauses;
 
 /** Why a route has answered a valid request with an error, and has stored nothing. */

@@ -16,9 +16,27 @@ export interface RunDueOptions {
   readonly workers?: readonly ((options: WorkOptions) => Work)[] | undefined;
   /** Relays that are not running. You can pass the same relays to every call. */
   readonly relays?: readonly Relay[] | undefined;
-  /** The call has ended after so many milliseconds at the latest. Give a few seconds less than your platform allows. */
+  /**
+   * The call has ended after so many milliseconds at the latest. Give a few seconds less than your platform allows.
+   *
+   * @remarks
+   * A fifth of it, up to 3 seconds, is reserved for stopping, so 50 seconds leave 47 for work. The call starts no message in
+   * the last fifth of those 47, or if less than 1.5 times its slowest message's duration remains.
+   *
+   * When time is up, it rolls back unfinished handlers without counting an attempt, and aborts effects that are still being
+   * sent. If the database hangs, it rejects at the limit. If just one of several databases or schemas is unavailable, it
+   * finishes the work in the others before it rejects. It never waits for delayed effects, future retries, paused consumers,
+   * destinations that are down, or other calls.
+   */
   readonly timeLimitMs: number;
-  /** How often your schedule makes this call, in milliseconds. `inbox doctor` expects the next call by then. Default 60,000. */
+  /**
+   * How often your schedule makes this call, in milliseconds. `inbox doctor` expects the next call by then. Default 60,000.
+   *
+   * @remarks
+   * Work that only waits for the next call raises no alarm. The schedule counts as stopped when two calls in a row are
+   * missing or cannot write, plus a grace period. With 60,000, that is two and a half minutes after the last call. Until its
+   * next call, a new webhook does not wait behind stored ones, because it would get 202 although nothing may ever apply it.
+   */
   readonly everyMs?: number | undefined;
 }
 

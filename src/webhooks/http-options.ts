@@ -56,8 +56,14 @@ export interface HttpReceiverOptions<Data = unknown, Db = unknown, Result = void
   /** How to check that a request is genuine. Required for `stripe`, `github`, `shopify` and `standard-webhooks`. */
   readonly verify?: VerifyOption | undefined;
   /**
-   * Returns who makes the request, or `undefined`, `null` or `false` to refuse it with 401. Required for `"idempotency-key"`. Other formats use
-   * only the tenant.
+   * Returns who makes the request, or `undefined`, `null` or `false` to refuse it with 401. Required for
+   * `"idempotency-key"`. Other formats use only the tenant.
+   *
+   * @remarks
+   * If the caller may act for any tenant, return only `{ producer }`. If the format also has `tenantFrom`, the two tenants
+   * must agree, or the whole request gets 403. An empty tenant counts as a mismatch, so a custom format must return
+   * `undefined` to keep the caller's tenant. A message that you give to the route with `process` or `accept` must name its
+   * tenant.
    */
   readonly principal?:
     | ((
@@ -70,34 +76,117 @@ export interface HttpReceiverOptions<Data = unknown, Db = unknown, Result = void
    */
   readonly source?: string | undefined;
   /**
-   * `true`: stores a failed message, responds with 202, and lets the worker retry it. Use it for senders that do not retry. `false`: leaves retries
-   * to the sender. Default: true for GitHub, Twilio and Slack. With any other sender preset, the route responds with the error and keeps a fallback copy.
+   * `true`: stores a failed message, responds with 202, and lets the worker retry it. Use it for senders that do not retry.
+   * `false`: leaves retries to the sender. Default: true for GitHub, Twilio and Slack. With any other sender preset, the
+   * route responds with the error and keeps a fallback copy.
+   *
+   * @remarks
+   * These cases differ, with `true` or with a preset:
+   * - If the handler returns `retryIn(ms)`, or a lock or a lost connection stops it, that counts as a failure, but the error
+   *   status is 503 instead of 500. After a lock or a lost connection, later webhooks with its key wait for it, unless it is
+   *   only a fallback copy.
+   * - While the route is paused, or its handler counts as broken, it stores webhooks and responds with 202. That does not
+   *   apply with `false`, or if the handler fails by returning 3xx or 4xx.
+   * - If neither a service nor a `runDue` schedule is running, the sender gets the error instead of 202, and no webhook
+   *   waits for another.
+   * - On a serverless platform, a failure gets an error status even with `true`, unless the handler counts as broken.
+   *   `runDue` still retries the webhook.
+   * - With `true`, a webhook that the handler rejects is stored and gets 202, so the sender does not see the handler's
+   *   response.
+   * - With `true`, the redelivery of a stored webhook gets 202 even if no worker runs, and the doctor reports the waiting
+   *   webhook. In a process without a worker, that response takes about 3 seconds longer.
+   * - Requests with an `Idempotency-Key` and AS4 messages are never stored this way.
+   *
+   * A redelivery runs even if its fallback copy is in quarantine, unless an operator has already acted on that entry. The
+   * worker's attempts at a copy do not count towards `retry.maxAttempts`. They come later after `retryIn`, and sooner if a
+   * later stored webhook is waiting for the copy. The same id with another payload goes to quarantine as a conflict. With
+   * `idempotent()`, it is another event, and each route has its own copy.
+   *
+   * If you retry a stored webhook from quarantine, it gets five more attempts. Its signature is checked only on arrival, so
+   * you can retry it at any time.
    */
   readonly keepFailed?: boolean | undefined;
   /**
-   * How long a webhook waits for its key, a lane or a connection, in milliseconds. After that, the route stores it and responds with 202,
-   * provided that a worker or a schedule will apply it. Default: 30% of the sender's timeout with a sender preset, such as 900 for Slack, 1,500
-   * for Paddle and 4,500 for Twilio. Without a preset, it is 3,000 for GitHub's format and with `keepFailed`. On a route, or if you set `source`,
-   * it is also 3,000 for the Stripe and Standard Webhooks formats, and 1,500 for Shopify's. In all other cases, the webhook keeps waiting.
+   * How long a webhook waits for its key, a lane or a connection, in milliseconds. After that, the route stores it and
+   * responds with 202, provided that a worker or a schedule will apply it. Default: 30% of the sender's timeout with a
+   * sender preset, such as 900 for Slack, 1,500 for Paddle and 4,500 for Twilio. Without a preset, it is 3,000 for GitHub's
+   * format and with `keepFailed`. On a route, or if you set `source`, it is also 3,000 for the Stripe and Standard Webhooks
+   * formats, and 1,500 for Shopify's. In all other cases, the webhook keeps waiting.
+   *
+   * @remarks
+   * Without a limit, a webhook that keeps waiting gets 503 after `handlerTimeoutMs`. A webhook is also stored, with 202, if
+   * it must wait behind a stored webhook or a failed broker message with its key, or if its key has 100 stored webhooks.
+   *
+   * A sender can still time out:
+   * - Neither a service nor a schedule is running, so the webhook waits in memory.
+   * - The handler has begun, and takes longer than the sender waits.
+   * - No connection is free to store the webhook. With postgres.js, that happens if your own code fills the pool, or the
+   *   pool has only one or two connections. With `pg`, it happens if the server allows no more.
+   * - The database is silent. Storing waits `connectTimeoutMs` for a connection, and a process without a worker tries twice.
+   *   A message that has waited behind an earlier one can then wait as long again, also in `process` and `accept`. With many
+   *   schemas, that option's default is 30 seconds instead of 5, so lower it to get the 503 sooner.
    */
   readonly storeAfterMs?: number | undefined;
   /**
-   * The status for webhooks that need not be sent again: those that are applied, duplicates, ignored, stored or in quarantine. Set 200 for a sender
-   * that accepts no other, such as Paddle. A `Response` of the handler is sent as it is. Default: 204, or 202 if the message is not applied yet.
+   * The status for webhooks that need not be sent again: those that are applied, duplicates, ignored, stored or in
+   * quarantine. Set 200 for a sender that accepts no other, such as Paddle. A `Response` of the handler is sent as it is.
+   * Default: 204, or 202 if the message is not applied yet.
+   *
+   * @remarks
+   * A duplicate waits for an earlier delivery that the same process is handling. It gets 204 if that delivery is applied,
+   * and 202 if it is stored or quarantined. If another replica is handling it, the duplicate gets 503 within a second, so
+   * expect some 503s in the sender's log.
+   *
+   * A request with several messages gets 204 if all are applied, and 202 if some are stored or in quarantine. If even one
+   * message must be sent again, the whole request gets 503.
+   *
+   * An error's body is `application/problem+json` with a `code`, and never quotes the request. The response has
+   * `Retry-After` if waiting helps.
    */
   readonly settledStatus?: number | undefined;
   /** The largest body, in bytes. Raise it for large documents. Default 1 MiB, or 25 MiB in a route for GitHub. */
   readonly maxBodyBytes?: number | undefined;
   /** How long a body may take to arrive, in milliseconds. Raise it for large documents over slow lines. Default 30,000. */
   readonly bodyTimeoutMs?: number | undefined;
-  /** The largest response that is stored, in bytes. For AS4, the largest receipt before you sign it. Default 256 KiB. */
+  /**
+   * The largest response that is stored, in bytes. For AS4, the largest receipt before you sign it. Default 256 KiB.
+   *
+   * @remarks
+   * The inbox stores the status, the body, and the headers `Content-Type`, `Content-Language`, `Content-Location`,
+   * `Content-Disposition`, `ETag`, `Last-Modified`, `Link` and `Location`, in the handler's transaction. A larger response
+   * rolls that transaction back. A larger AS4 receipt gives 413.
+   *
+   * The rules for which statuses commit also apply to each event in a list, to stored webhooks, and to messages from a
+   * broker or `process`. Of these, only a stored webhook has its response saved. After a consumer's rename, the redelivery
+   * of a webhook that was handled under the old name gets a 2xx status without the handler's response.
+   */
   readonly maxAnswerBytes?: number | undefined;
   /**
    * Headers that contain secrets. Messages never contain these, nor Authorization, Proxy-Authorization, Cookie and
    * X-API-Key.
+   *
+   * @remarks
+   * Read them in `verify` or `principal`. For a stored webhook, `context.request` has the original method, URL and headers,
+   * except these. If the handler asks for a header that was sent but not stored, the webhook goes to quarantine. The same
+   * happens if it reads the `url` or `method` of a request that the format could not read at first. The method and URL are
+   * stored in the header `inbox-request`.
+   *
+   * A message from a file or `process` has no `context.request`, even on a retry. A message from `accept` has a request with
+   * only the message's headers.
    */
   readonly secretHeaders?: readonly string[] | undefined;
-  /** How AS4 receipts and errors are named and signed. */
+  /**
+   * How AS4 receipts and errors are named and signed.
+   *
+   * @remarks
+   * An AS4 message gets:
+   * - 200 with a receipt, as in section 5.1.8 of the AS4 profile, if it is applied or in quarantine. A duplicate gets the
+   *   same bytes.
+   * - 200 with the error signal EBMS:0003 if it has a known id, but a different payload.
+   * - 500 or 503 without a receipt if it fails, so the sender tries again.
+   * - 400 if it lacks an attachment, or has unsafe XML: a DOCTYPE, an element with over 256 attributes, or a namespace of
+   *   over 1,024 characters.
+   */
   readonly as4?: As4Answers | undefined;
 }
 

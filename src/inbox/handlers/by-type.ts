@@ -62,6 +62,23 @@ export const schemasOfType = (handler: unknown, type: string | undefined): reado
 /**
  * Makes one handler of several, and chooses by `message.type`. A payload that does not fit the schema of its type goes to
  * quarantine. Throws `invalid-option` for wrong arguments.
+ *
+ * @remarks
+ * If an ignored type differs from a handled type only by case, quotes or Kafka Connect's `{"schema":…,"payload":…}`, each
+ * process warns once for each route and spelling, up to five spellings of a type. Other ignored types are not logged.
+ *
+ * The inbox knows the ignored types before it claims a message only if `byType` is the route's handler itself, and the
+ * consumer has no `around`. Otherwise it must run your code to find out, and two more rules apply:
+ * - The id stays free only if your wrapper returns the result of `byType`, a `Response` or nothing, and has done no work:
+ *   no write, no effect and no `afterCommit`. It may read, and use `set local` or `set_config`. A wrapper that writes has
+ *   taken the message, so that its write is not repeated.
+ * - With a function of your own around `byType`, the message holds its id until that function has run. If it has to wait
+ *   in PostgreSQL, an identical message for another route counts as stored, and a different payload is a conflict. This
+ *   also applies to `accept` and `httpReceiver` of the lower-level calls.
+ *
+ * The `around` option does not have the second limit. In a consumer with several routes, a message of an ignored type is
+ * never stored to wait. If it would have been stored, as by `accept`, it is acknowledged at once, and `around` does not
+ * run for it.
  */
 export function byType<Schemas, Context = HandlerContext, Data = unknown>(
   handlers: {

@@ -30,7 +30,14 @@ export function unrelatedTypes(line: Line, type: string): ReadonlySet<string> {
   return new Set([...overtaken.map((one) => one.type), ...mixedTypes(line)]);
 }
 
-/** Whether a new request must be stored behind a line. The sender of a copy was told of its failure, so later requests get their own answers too. */
+/**
+ * Whether a new request must be stored behind a line. The sender of a copy was told of its failure, so later requests get
+ * their own answers too.
+ *
+ * During an outage, or once the handler counts as broken, new webhooks wait behind the failed ones. In a request with
+ * several events, each event gets its place in the line only when it is stored. So a webhook with the same key can go
+ * first while another is still being stored, as during the retries after a lost connection.
+ */
 export function mustWait(line: Line, type: string): boolean {
   const unrelated = unrelatedTypes(line, type);
   return line.some(
@@ -86,9 +93,19 @@ export const longestWaits = ({ counted, uncounted }: RetryPolicies): LongestWait
 });
 
 /**
- * Limits the wait of a webhook that has just got its state. A run that waits for a timeout holds the key meanwhile, so such webhooks rest, and
- * the longer the further back they are. The first two of each state are due within `LongestWaits`, and a success wakes the others. Two,
- * because the first may be a bad event.
+ * Limits the wait of a webhook that has just got its state. A run that waits for a timeout holds the key meanwhile, so
+ * such webhooks rest, and the longer the further back they are. The first two of each state are due within `LongestWaits`,
+ * and a success wakes the others. Two, because the first may be a bad event.
+ *
+ * For example, if a trial fails after 5 seconds, that webhook's next attempt comes 100 seconds later, or up to an hour
+ * later if many wait before it. A key's two oldest webhooks are tried within a minute after an outage, or within
+ * `retry.maxDelayMs` after their own failure. So a running service resumes within that time once the cause is fixed,
+ * oldest first. A fallback copy may wait longer for its redelivery.
+ *
+ * The worker needs several tries to learn that only some webhooks of a key fail. A webhook that has failed once waits for
+ * another try of the failing webhooks before it, and may need a trial of its own. These extra tries use no attempts, but
+ * they hold the key. So handlers should give their external calls a timeout of a few seconds. Even dozens of quick
+ * failures can hold up a key's good webhooks for a minute or more.
  */
 export function waitLimits(
   line: Line,

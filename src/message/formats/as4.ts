@@ -32,9 +32,15 @@ const why: Why = {
 };
 
 /**
- * AS4 user messages (ebMS3), from HTTP or a file: a SOAP envelope alone, or in a MIME multipart body with its payloads. Check
- * the signature first. The payload leaves out what a resend may change, such as the timestamp. Signals (receipts, errors, pull
- * requests) are ignored.
+ * AS4 user messages (ebMS3), from HTTP or a file: a SOAP envelope alone, or in a MIME multipart body with its payloads.
+ * Check the signature first. The payload leaves out what a resend may change, such as the timestamp. Signals (receipts,
+ * errors, pull requests) are ignored.
+ *
+ * The producer is the sender. The key is `ConversationId`, or the sender if that is `1`, which means "no conversation".
+ *
+ * @remarks
+ * If the message carries one payload part, that part is the handler's payload. Several parts become a JSON array of `{
+ * href, mimeType, base64 }`. An encrypted message goes to quarantine.
  */
 export function as4(options: As4Options = {}): Format {
   warnOfNames("as4: ", options, { ...partNames, maxPayloadBytes: true });

@@ -22,8 +22,10 @@ const why: Why = {
 
 /**
  * CloudEvents 1.0 over HTTP, Kafka, AMQP, NATS or from files. The content type decides the mode: structured
- * (`application/cloudevents+json`) or batch (`application/cloudevents-batch+json`). Otherwise the event is in binary mode if
- * it has attributes in headers, or else a structured event.
+ * (`application/cloudevents+json`) or batch (`application/cloudevents-batch+json`). Otherwise the event is in binary mode
+ * if it has attributes in headers, or else a structured event.
+ *
+ * The producer is the event's `source`. The key is its `partitionkey`, or else the broker's key, or else its `subject`.
  */
 export function cloudevents(options?: PartOptions): Format {
   warnOfNames("cloudevents: ", options, partNames);

@@ -31,8 +31,17 @@ export type Extracted = MessageCandidate | { readonly ignore: string };
 type OneOrMany = Extracted | readonly Extracted[];
 
 /**
- * Reads deliveries with your own function. It returns one message, or a list with any number, each with its own payload. If it leaves out the payload or the key, the delivery's are used. If it throws,
- * the delivery is rejected as `malformed`. It may be async, and then waits for a registry as `decoded` does.
+ * Reads deliveries with your own function. It returns one message, or a list with any number, each with its own payload.
+ * If it leaves out the payload or the key, the delivery's are used. If it throws, the delivery is rejected as `malformed`.
+ * It may be async, and then waits for a registry as `decoded` does.
+ *
+ * @remarks
+ * An id or a key may be text or a whole number. `JSON.parse` rounds numbers from 2^53 on, so an event with such a number
+ * goes to quarantine. If one event of a list has no id, only that event goes to quarantine. A delivery with no events is
+ * just acknowledged, and one with over 10,000 goes to quarantine as a whole.
+ *
+ * Use the broker's key as the id, as in `({ key }) => ({ producer: "shop", id: String(key) })`, only if each event has its
+ * own key.
  */
 export function custom(
   extract: (delivery: RawDelivery) => OneOrMany | PromiseLike<OneOrMany>,

@@ -9,8 +9,28 @@ import { undecoded } from "./undecoded.ts";
 export type Decoder = (body: Buffer, delivery: RawDelivery) => unknown;
 
 /**
- * Decodes each body, such as Avro or Protobuf, and then reads it with a format. Id, fingerprint, schema and handler see the decoded
- * payload. While a registry is unavailable, messages wait in order and use up no attempts. Throws `invalid-option`.
+ * Decodes each body, such as Avro or Protobuf, and then reads it with a format. Id, fingerprint, schema and handler see
+ * the decoded payload. While a registry is unavailable, messages wait in order and use up no attempts. Throws
+ * `invalid-option`.
+ *
+ * `decode` gets the body and the whole delivery, but is not called for a tombstone. A source decodes one body at a time,
+ * so use a registry client that caches schemas.
+ *
+ * @remarks
+ * In a returned object, bytes become a base64 string, and a `Map` becomes an object. A `bigint`, `NaN` or `Infinity`
+ * becomes a string. With protobufjs, the result lacks the fields that were not sent, such as an amount of 0, so give those
+ * a default in `validate`.
+ *
+ * An event that comes again with another schema id is a duplicate. It is a conflict only if that schema changes the
+ * result, for example by adding a field with a default. In a file, write each body on one line: `{"bodyBase64":"…"}`.
+ *
+ * If `decode` throws, the error tells what is wrong:
+ * - The registry is unavailable after a network or TLS error, no answer in 20 seconds, an error with `retryable: true`, or
+ *   the HTTP status 5xx, 401, 403, 407, 408 or 429. A source then keeps trying, and pauses for up to 5 seconds between
+ *   tries. All later messages wait, because they might have the same key.
+ * - The message is bad after `PermanentError`, or any other HTTP status, such as 404.
+ * - After any other error, the inbox decodes the last good body again. If that fails with the same error, the registry is
+ *   unavailable. Otherwise, or if no body has been decoded yet, the message is bad.
  */
 export function decoded(decode: Decoder, choice: FormatChoice): Format {
   if (typeof decode !== "function")

@@ -41,6 +41,14 @@ const why: Why = {
 /**
  * EDIFACT files. Each interchange is a message. It is `malformed` if its UNZ does not match its UNB. The payload is not
  * decoded: pass the header `edifact-charset` to `edifactDecoder` for that.
+ *
+ * The producer names the sender and the recipient. So does the key, so that a change to an order never overtakes the
+ * order.
+ *
+ * @remarks
+ * If all your partners send under the name of one clearing house, all their messages have one key, and run one after
+ * another. If a partner breaks an interchange into lines of a fixed width, the inbox joins the lines. Interchanges that
+ * differ only in line ends are duplicates.
  */
 export function edifact(options: EdifactOptions = {}): Format {
   warnOfNames("edifact: ", options, { ...partNames, period: true, test: true });

@@ -16,7 +16,11 @@ const why: Why = {
   time: "the time field",
 };
 
-/** Events from Amazon EventBridge, through a queue or HTTP. */
+/**
+ * Events from Amazon EventBridge, through a queue or HTTP.
+ *
+ * The producer is the AWS account with the event's `source`. The key is the SQS FIFO group, if any.
+ */
 export function eventbridge(options?: PartOptions): Format {
   warnOfNames("eventbridge: ", options, partNames);
   return withParts(options, {

@@ -18,7 +18,11 @@ export interface HeaderOptions extends NamedProducer, PartOptions {
   readonly idRule?: IdRule | undefined;
 }
 
-/** Messages with their id in a header of Kafka, HTTP, NATS or AMQP. Throws `invalid-option`. */
+/**
+ * Messages with their id in a header of Kafka, HTTP, NATS or AMQP. Throws `invalid-option`.
+ *
+ * The key is the broker's, or else the header `ce-partitionkey`, as with `nats` and `rabbitmq`.
+ */
 export function header(options: HeaderOptions): Format {
   warnOfNames("header: ", options, {
     ...partNames,

@@ -24,7 +24,12 @@ export interface PartOptions {
   readonly typeHeader?: string | undefined;
   /** `"topic"`: the type is where the message was published: Kafka's topic, RabbitMQ's routing key, or NATS's subject. */
   readonly typeFrom?: "topic" | undefined;
-  /** The field with the key. Default: the format's own key, or the broker's. */
+  /**
+   * The field with the key. Default: the format's own key, or the broker's.
+   *
+   * @remarks
+   * A key of over 1,024 bytes is replaced by its hash.
+   */
   readonly keyPath?: string | undefined;
   /** The header with the key. */
   readonly keyHeader?: string | undefined;
@@ -33,7 +38,13 @@ export interface PartOptions {
    * of the source. Adding it later makes stored ids new.
    */
   readonly tenantFrom?: { readonly path: string } | { readonly header: string } | undefined;
-  /** The field with the time: ISO 8601, an HTTP date or a Unix time. A message with anything else there is rejected. */
+  /**
+   * The field with the time: ISO 8601, an HTTP date or a Unix time. A message with anything else there is rejected.
+   *
+   * @remarks
+   * A Unix time may have any unit from seconds to nanoseconds. A time without a zone is read as UTC, and may really be 14
+   * hours older. So with a retention of 30 days, such a message is `late` after 29 days and 10 hours.
+   */
   readonly timePath?: string | undefined;
   /** The header with the time. */
   readonly timeHeader?: string | undefined;

@@ -20,8 +20,10 @@ const why: Why = {
 };
 
 /**
- * S3 event notifications, directly in a queue or through SNS. Each record is a message. Object keys are decoded. The test event
- * of a new configuration is ignored.
+ * S3 event notifications, directly in a queue or through SNS. Each record is a message. Object keys are decoded. The test
+ * event of a new configuration is ignored.
+ *
+ * The producer is the bucket, and the key is the bucket with the object.
  */
 export function s3(options?: PartOptions): Format {
   warnOfNames("s3: ", options, partNames);

@@ -48,7 +48,17 @@ const whyOf = (unit: "interchange" | "group"): Why => ({
   time: "none: ISA09 and ISA10 have no time zone",
 });
 
-/** ANSI X12 files. An interchange is `malformed` if its trailers do not match its headers. */
+/**
+ * ANSI X12 files. An interchange is `malformed` if its trailers do not match its headers.
+ *
+ * The producer names the sender and the recipient. So does the key, so that a change to an order never overtakes the
+ * order.
+ *
+ * @remarks
+ * If all your partners send under the name of one clearing house, all their messages have one key, and run one after
+ * another. If a partner breaks an interchange into lines of a fixed width, the inbox joins the lines. Interchanges that
+ * differ only in line ends are duplicates.
+ */
 export function x12(options: X12Options = {}): Format {
   warnOfNames("x12: ", options, { ...partNames, unit: true, test: true });
   const unit = oneOf("unit", options.unit, ["interchange", "group"]);

@@ -28,8 +28,14 @@ export const github: SenderDefinition = {
 };
 
 /**
- * GitHub webhooks. `X-GitHub-Delivery` is the event's id. Several hooks receive the same event with the same id, so the hook
- * (`X-GitHub-Hook-ID`) is part of the producer.
+ * GitHub webhooks. `X-GitHub-Delivery` is the event's id. Several hooks receive the same event with the same id, so the
+ * hook (`X-GitHub-Hook-ID`) is part of the producer.
+ *
+ * The default producer is `github`. The key is the repository's id, or else that of the installation or organization.
+ *
+ * @remarks
+ * If the hook posts a form, the payload stays the form, and `message.json()` and `validate` read the JSON in it. The
+ * preset `github` makes that JSON the payload instead.
  */
 export const githubFormat = (options: ProducerOption = {}): Format => formatOf(options, "form");
 

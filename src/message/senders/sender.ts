@@ -22,7 +22,11 @@ export interface ArrivedRequest extends SignedRequest {
 /** What the functions of a sender get from the route: its `secret`, and the options that the sender `needs`. */
 export type SenderSettings<Needs extends string = never> = Readonly<Record<Needs | "secret", string>>;
 
-/** Tells `verify` whether a signed time, in seconds since 1970, is within the route's `toleranceMs` of now. */
+/**
+ * Tells `verify` whether a signed time, in seconds since 1970, is within the route's `toleranceMs` of now.
+ *
+ * That is 5 minutes by default.
+ */
 export type IsFresh = (seconds: string | null | undefined) => boolean;
 
 /** The answer to a request that is not a message. It is sent with status 200. Give either `text` or `json`. */
@@ -60,7 +64,13 @@ export interface SenderDefinition<Needs extends string = never> {
     request: ArrivedRequest,
     settings: SenderSettings<NoInfer<Needs>> & { readonly isFresh: IsFresh },
   ): boolean | Promise<boolean>;
-  /** Returns the answer if a GET or POST is a handshake, and otherwise `undefined`. It runs before `verify`, so anyone may have sent the request. */
+  /**
+   * Returns the answer if a GET or POST is a handshake, and otherwise `undefined`. It runs before `verify`, so anyone may
+   * have sent the request.
+   *
+   * @remarks
+   * The route stores nothing for a handshake, and always responds to HEAD with 200.
+   */
   handshake?(request: ArrivedRequest, settings: SenderSettings<NoInfer<Needs>>): Handshake | undefined;
   /** Signs a request for the test kit. Returns the headers to add, and a new body if the signature is inside it. Default: it is sent unsigned. */
   sign?(

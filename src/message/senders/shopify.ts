@@ -32,6 +32,9 @@ const shopifyObjects = ["/id", "/order_edit/order_id", "/inventory_item_id", "/a
 /**
  * Shopify webhooks. `X-Shopify-Webhook-Id` stays the same on retries. `X-Shopify-Event-Id` would be wrong: several
  * subscriptions share it, so the second one's delivery would be dropped.
+ *
+ * The default producer is the shop's domain. The key is the object's `id`: the order's for an order edit, and the item's
+ * for an inventory level.
  */
 export function shopifyFormat(options: ProducerOption = {}): Format {
   checkProducerOption("shopify", options);

@@ -71,6 +71,12 @@ function anyVerifies(signatures: readonly string[], publicKey: string, signed: U
 /**
  * Standard Webhooks and Svix. `webhook-id` stays the same on every attempt; the timestamp and the signature change. The
  * type is the field `type` of the body.
+ *
+ * The default producer is `standard-webhooks`. There is no default key.
+ *
+ * @remarks
+ * A request whose id ends with a dot and ten digits is refused, because an attacker could reuse an older request's
+ * signature with it.
  */
 export function standardWebhooksFormat(options: ProducerOption = {}): Format {
   checkProducerOption("standardWebhooks", options);

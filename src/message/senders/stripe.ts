@@ -43,6 +43,8 @@ const why: Why = {
 /**
  * Stripe events. Check the signature first: a forged event would use up the id of a real one. Events may arrive in another
  * order than they happened.
+ *
+ * The default producer is `stripe`, and the key is `data.object.id`.
  */
 export function stripeFormat(options: ProducerOption = {}): Format {
   checkProducerOption("stripe", options);

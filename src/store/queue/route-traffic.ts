@@ -6,13 +6,33 @@ import { queryByIndex, type StoreCore } from "../connection.ts";
 import { stuckAfterMs } from "../stuck/stuck.ts";
 import { readRouteNames, type RouteName } from "./route-names.ts";
 
-/** What has come to a route, in all processes, as of ten seconds ago. */
+/**
+ * What has come to a route, in all processes, as of ten seconds ago.
+ *
+ * @remarks
+ * The counts are kept by the hour, so "24 hours" means the current hour and the 23 before it. They survive a restart. But
+ * each process counts in memory and writes every ten seconds, so a process that is killed, or stops during an outage,
+ * loses its last counts. Check its log then.
+ *
+ * Without a running service, as in a serverless function, a request writes the counts if the process has not done so for
+ * ten seconds. A refused request waits up to a second for that write. Later refusals are written by a timer, by `runDue`
+ * or by `close`.
+ *
+ * With many schemas, a refused request has no tenant. The schema `inbox` shows all refusals, and what the route took in
+ * all schemas. A tenant's schema shows what the route took there. The lower-level calls have no routes, so their receivers
+ * only log refusals.
+ */
 export interface RouteTraffic {
   /** The consumer's name. */
   readonly consumer: string;
   /** The route's name. */
   readonly route: string;
-  /** Messages that it took in the last 24 hours: it applied, stored or quarantined them, or found them to be duplicates. */
+  /**
+   * Messages that it took in the last 24 hours: it applied, stored or quarantined them, or found them to be duplicates.
+   *
+   * @remarks
+   * This includes messages from a broker and from your own code. The retries of a stored message do not count again.
+   */
   readonly taken: number;
   /** Messages that it ignored in the last 24 hours. They count as taken too. Missing if there are none. */
   readonly ignored?: number | undefined;
@@ -20,9 +40,26 @@ export interface RouteTraffic {
   readonly lastTakenMs: number | undefined;
   /** Requests that it refused in the last 24 hours, by reason, the most frequent first. */
   readonly refused: Readonly<Partial<Record<RefusalReason, number>>>;
-  /** Set while it refuses all its requests: the most frequent reason. */
+  /**
+   * Set while it refuses all its requests: the most frequent reason.
+   *
+   * @remarks
+   * No request has passed its checks for a minute, and since the last good request it has refused either of these:
+   * - 10 requests within a week, the last of them within a day. This leaves out `method-not-allowed` and
+   *   `signature-missing`, which any scanner causes.
+   * - 20 requests for any reason within a day.
+   *
+   * That ends as soon as one request passes, even if its handler then fails.
+   */
   readonly refusing: RefusalReason | undefined;
-  /** Set if it has turned valid requests away in the last 24 hours, because of a pause or an outage, and has taken nothing since: the most frequent reason. */
+  /**
+   * Set if it has turned valid requests away in the last 24 hours, because of a pause or an outage, and has taken nothing
+   * since: the most frequent reason.
+   *
+   * @remarks
+   * `inbox status` exits with 3 meanwhile. A serverless instance may clear it only on its next request. After a consumer's
+   * rename, it stays for a day under the old name.
+   */
   readonly turnedAway?: RefusalReason | undefined;
 }
 

@@ -7,7 +7,13 @@ import { outcomeResponse } from "./outcome-response.ts";
 import { problemResponse } from "./problem.ts";
 import { emptyAnswer, responseOf } from "./stored-response.ts";
 
-/** Answers requests with an Idempotency-Key. */
+/**
+ * Answers requests with an Idempotency-Key.
+ *
+ * A duplicate gets the first response, with `Idempotent-Replayed: true`. Unlike a webhook, a request that cannot be read
+ * gets 400, a conflict 422, and a request whose first delivery is still running 409. A failed handler gives 500. A pause,
+ * `retryIn` or too long a wait gives 503.
+ */
 export class KeyedRequests {
   /** The requests that this process is handling, by identity. */
   readonly #running = new Map<string, RequestMark>();

@@ -79,7 +79,13 @@ export class HeldWebhooks {
   }
 }
 
-/** All routes of a process share its memory. */
+/**
+ * All routes of a process share its memory.
+ *
+ * The limit is 256 MiB, or a quarter of Node's heap limit if that is less. A webhook counts as twice its body plus 24 KiB,
+ * so about 9,000 of 2 KiB fit. Beyond that, once the oldest has waited five seconds, the routes that hold much respond
+ * with 503 at once. Such a webhook is logged as "could not be stored", and counted as `database-unavailable`.
+ */
 export const heldWebhooks: HeldWebhooks = new HeldWebhooks(
   Math.min(256 * 1024 * 1024, getHeapStatistics().heap_size_limit / 4),
 );

@@ -5,9 +5,12 @@ const calmRequests = 5;
 const calmMs = 10_000;
 
 /**
- * Knows whether a route gets more webhooks than it can apply. In a peak, requests would fill the pool's queue, and many would use their
- * connection only to find stored webhooks before them. So one request at a time tries to begin. The others are stored at once, and the worker
- * gets the connections.
+ * Knows whether a route gets more webhooks than it can apply. In a peak, requests would fill the pool's queue, and many
+ * would use their connection only to find stored webhooks before them. So one request at a time tries to begin. The others
+ * are stored at once, and the worker gets the connections.
+ *
+ * So the route keeps applying webhooks at about its capacity. A request that has found no connection counts only if others
+ * got one meanwhile. Webhooks whose sender acts on the answer keep their full time.
  */
 export class Peak {
   readonly #now: () => number;

@@ -12,8 +12,14 @@ const delays: Delays = { delayMs: 100, factor: 1.5, maxDelayMs: 10_000, jitter: 
 const longestMs = 3_600_000;
 
 /**
- * Stores the webhooks of a route that found their id, a table or all connections held by others. Nothing says that the holder of an id will apply
- * the webhook: its process may be killed, or it may have another event with this id.
+ * Stores the webhooks of a route that found their id, a table or all connections held by others. Nothing says that the
+ * holder of an id will apply the webhook: its process may be killed, or it may have another event with this id.
+ *
+ * The sender has got an error by then. If the holder's delivery got 2xx, nothing is missing.
+ *
+ * When the service stops, the inbox ends a webhook's statement if it waits for a lock, or if its handler has timed out. It
+ * can do that with `pg` and postgres.js, also under Drizzle, Kysely and Knex, but not behind a pooler or with an ORM that
+ * opens the transaction.
  */
 export class StoreWhenFree<Data> {
   readonly #inbox: Inbox<Data>;

@@ -32,8 +32,14 @@ type OnlyThrows<Result> = unknown extends Result
     : Refused;
 
 /**
- * Makes a `verify` function of a check that throws for a wrong signature, and otherwise returns the event or nothing. If the check throws
- * any error, the request gets 401. A check that answers, with `false` or `{ valid: false }`, does not compile and lets no such request in.
+ * Makes a `verify` function of a check that throws for a wrong signature, and otherwise returns the event or nothing. If
+ * the check throws any error, the request gets 401. A check that answers, with `false` or `{ valid: false }`, does not
+ * compile and lets no such request in.
+ *
+ * @remarks
+ * The request is accepted if the check returns the event, `true` or nothing. A verdict, such as `false`, `null`, a string
+ * or `{ valid: false }`, gives 401. An event with a top-level field such as `ok: false` looks like a verdict too. If your
+ * sender has such events, return nothing: `unlessThrows(async (request) => { await check(request); })`.
  */
 export function unlessThrows<Result>(
   check: ((request: ArrivedRequest) => Result) & OnlyThrows<Awaited<Result>>,
