@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
+import { exampleDatabase, runExample } from "../support/run-example.ts";
 
 /** Sends events from both sides of the switch in both shapes: the new one first, the old one first, and both at once. Then all come again. */
 const stripe = `
@@ -25,8 +26,8 @@ const stripe = `
 
 test("the guide's recipe for a new API version books each of Stripe's events once, in the shape of its time", async (t) => {
   const database = await exampleDatabase(t);
-  const [recipe] = examplesOf("docs/advanced/ignored-copies.md");
-  await runExample(t, database, "stripe-upgrade", recipe! + stripe, { OLD_SECRET: "old", NEW_SECRET: "new" });
+  const recipe = readFileSync(new URL("../../examples/senders/stripe-versions.ts", import.meta.url), "utf8");
+  await runExample(t, database, "stripe-upgrade", recipe + stripe, { OLD_SECRET: "old", NEW_SECRET: "new" });
   const { rows } = await database.pool.query(
     `select balance::int, (select count(*)::int from ${database.schema}.quarantine) as entries from account`,
   );

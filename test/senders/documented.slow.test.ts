@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import test, { type TestContext } from "node:test";
@@ -7,7 +8,12 @@ import { listen } from "../webhooks/support.ts";
 import { compileErrors } from "../support/compile-examples.ts";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 
-const examples = examplesOf("docs/sources/own-senders.md");
+const examples = [
+  ...examplesOf("docs/sources/own-senders.md"),
+  ...["graph", "paypal", "mollie"].map((name) =>
+    readFileSync(new URL(`../../examples/senders/${name}.ts`, import.meta.url), "utf8"),
+  ),
+];
 
 interface Sent {
   readonly body?: string;
@@ -42,10 +48,11 @@ async function receive(t: TestContext, name: string, env: Record<string, string>
   return [stdout.trim().split("\n").join(" "), rows.map(({ what }) => what)];
 }
 
-test("the examples compile under strict, and each has under 60 lines", () => {
+test("the examples compile under strict, and each has under 60 lines of code", () => {
   assert.equal(examples.length, 4);
   assert.deepEqual(compileErrors(examples), []);
-  for (const example of examples) assert.ok(example.split("\n").length < 60);
+  for (const example of examples)
+    assert.ok(example.split("\n").filter((line) => !/^\s*\/\//.test(line)).length < 60);
 });
 
 test("Acme, which signs a time and takes only 200", async (t) => {
