@@ -5,10 +5,11 @@ import { migrate } from "../../../src/index.ts";
 import { ownServer, testPool } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
 
-const page = readFileSync(new URL("../../../docs/operations/upgrading.md", import.meta.url), "utf8");
+const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
+const page = read("docs/operations/upgrading.md");
 
 test("with the SQL of docs/operations/upgrading.md, a subscriber finds attempts by an index", async (t) => {
-  const recipe = /## Publish the tables[^]*?```sql\n([^]*?)```/.exec(page)?.[1] ?? assert.fail("No recipe.");
+  const recipe = read("examples/database/publish-attempts.sql");
   const [from, to] = await Promise.all([
     ownServer(t, { wal_level: "logical" }),
     ownServer(t, { wal_retrieve_retry_interval: "100" }),
