@@ -3,6 +3,9 @@ import { migrationScript } from "../store/schema/script.ts";
 /**
  * Resolves with the whole schema as one SQL script, for another migration tool. It skips steps that are installed. Without
  * `await`, which is deprecated, the result has the methods of a string and works as a query of `pg`.
+ *
+ * @remarks
+ * `inbox migrate --help` says how long the script waits for its locks, and what stays locked until your tool commits.
  */
 export function printMigrations(
   options: Parameters<typeof migrationScript>[0] = {},

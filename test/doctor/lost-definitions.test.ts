@@ -21,7 +21,7 @@ test("the doctor names lost views and functions, and the guide's query brings th
     await column("select viewname as name from pg_views where schemaname = 'inbox'"),
     viewNames,
   );
-  const [recipe] = /set search_path[^`]*/.exec(readFileSync("docs/operations/migration-tools.md", "utf8"))!;
+  const recipe = readFileSync("examples/database/copy-definitions.sql", "utf8");
   const copied = (await pool.query(recipe)) as unknown as pg.QueryResult<Record<string, string>>[];
   const said = async () => (await runHere(["doctor"], { env: { DATABASE_URL: url } })).stderr;
   await pool.query("drop view inbox.seen");

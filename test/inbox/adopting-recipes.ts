@@ -1,16 +1,18 @@
-// The code blocks of docs/operations/adopting.md, ready to run.
+// The code blocks of docs/operations/adopting.md, and the examples that it links to, ready to run.
 import { readFileSync } from "node:fs";
 import { runInThisContext } from "node:vm";
 import { transformSync } from "esbuild";
 import { examplesOf } from "../support/run-example.ts";
 
 export const page = "docs/operations/adopting.md";
-export const recipes = examplesOf(page);
+const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
+const linked = read(page).match(/examples\/adopting\/[a-z-]+\.ts/g) ?? [];
+export const recipes = [...examplesOf(page), ...linked.map(read)];
 
 /** The SQL blocks in their order, for a pool whose search path has the inbox's schema. */
-export const statements = [
-  ...readFileSync(new URL(`../../${page}`, import.meta.url), "utf8").matchAll(/^```sql\n([^]*?)^```/gm),
-].map(([, text = ""]) => text.replace("inbox.", ""));
+export const statements = [...read(page).matchAll(/^```sql\n([^]*?)^```/gm)].map(([, text = ""]) =>
+  text.replace("inbox.", ""),
+);
 
 /** The block that exports `name`. */
 export function recipeText(name: string): string {

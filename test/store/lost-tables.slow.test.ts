@@ -112,7 +112,7 @@ test("a tenant's loss is told, stops no other tenant, and ends with the guide's 
     const { code, stderr } = await runHere(args, { env });
     assert.ok(code === 0 || code === 3, stderr);
   }
-  await pool.query(/```sql\n([^`]*)/.exec(readFileSync("docs/operations/migration-tools.md", "utf8"))![1]!);
+  await pool.query(readFileSync("examples/database/empty-the-inbox.sql", "utf8"));
   await migrate(pool, { schema: "tenant_a" });
   await until(async () => (await sumOf(pool, "a")) === 1);
 });

@@ -13,9 +13,27 @@ interface Options extends StoreOptions {
   readonly transaction: boolean;
 }
 
+const notes = `
+Run it as the owner of the tables, who needs the create privilege on the
+database. It keeps trying until no transaction uses a table that it must change.
+New messages wait during each attempt: half a second at first, and later up to
+10 seconds. If a schema has lost tables of the inbox, the command creates
+nothing there. With a pattern for --schema, it only warns of such a schema.
+
+The script of --print skips the steps that are installed. If a table stays in
+use for a minute, the script fails and changes nothing. It waits only ten
+seconds if earlier migrations in the same transaction have locked tables. On
+Citus, it waits without a limit for a session that is connected to a worker.
+Until your tool commits, the inbox's tables stay locked, and statement_timeout
+and lock_timeout stay off.
+
+Examples:
+  $ inbox migrate --module consumer.ts --role app
+  $ inbox migrate --print --no-transaction > inbox.sql`;
+
 /** `inbox migrate`: brings the inbox's tables to this release's version. */
 export const migrateCommand = (io: Io): Command =>
-  command("migrate", "create or update the inbox's tables")
+  command("migrate", "create or update the inbox's tables", notes)
     .addOption(moduleOption())
     .addOption(schemaOption())
     .option("--role <name>", "grant this role the read and write privileges that a service needs")

@@ -61,7 +61,12 @@ select ${names}
  where ${related}
    and o.first < n.first - interval '1 hour' and n.last - o.last >= greatest(interval '15 minutes', 3 * o.pause)`;
 
-/** Finds consumers and producers that seem to have got another name within three days. One may be listed twice. */
+/**
+ * Finds consumers and producers that seem to have got another name within three days. One may be listed twice.
+ *
+ * There are two signs: 10 of 1,000 sampled messages were applied under both names, or a new name has appeared and the old name has had
+ * no message for 15 minutes. With little traffic, both can miss a rename. They can also mistake two unrelated names for one.
+ */
 export const likelyRenames = async (store: StoreCore): Promise<readonly LikelyRename[]> => [
   ...(await query<LikelyRename>(store, appliedAgainSql)),
   ...(await query<LikelyRename>(store, tookOverSql)),
