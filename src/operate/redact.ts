@@ -23,7 +23,16 @@ export interface Redaction {
 }
 
 export interface RedactionOptions {
-  /** JSON pointers (RFC 6901) of redacted parts of payloads. `*` stands for every member or item. */
+  /**
+   * JSON pointers (RFC 6901) of redacted parts of payloads. `*` stands for every member or item.
+   *
+   * @remarks
+   * It also covers a destination's response, and JSON in its errors. There, `/card/number` hides every field `number`, at any depth. A
+   * response that is not a JSON object or a list of objects is hidden as a whole. A search reads an error only up to its first hidden
+   * field.
+   *
+   * If you set it, Adyen's unsigned fields are hidden too.
+   */
   readonly redact?: readonly string[] | undefined;
   /** Names of redacted headers. Headers with credentials, such as authorization and cookie, always are. */
   readonly redactHeaders?: readonly string[] | undefined;

@@ -28,11 +28,20 @@ export interface ServiceOptions {
   /**
    * How long the receivers go on taking requests after a stop has begun, while `/health` answers 503. Set it to the time that your load
    * balancer needs to notice. Default: 2,000 if SIGTERM stops a service that has a `port` and receivers, and otherwise 0.
+   *
+   * @remarks
+   * Set about 10,000 on Kubernetes, and 0 on a platform that stops sending requests before it sends SIGTERM. The service does not read
+   * from brokers during this time.
    */
   readonly drainMs?: number | undefined;
   /** Called last, also after a failed start. End your pool here. */
   readonly close?: (() => unknown) | undefined;
-  /** Whether SIGTERM and SIGINT stop the service. A second signal ends the process at once. Default true. */
+  /**
+   * Whether SIGTERM and SIGINT stop the service. A second signal ends the process at once. Default true.
+   *
+   * @remarks
+   * To handle the signals yourself, set it to `false`, and call `service.stop()`.
+   */
   readonly signals?: boolean | undefined;
 }
 
@@ -40,7 +49,17 @@ export interface ServiceOptions {
 export interface Service extends AsyncDisposable {
   /** Resolves when all parts have stopped. If one run or worker ends, all stop. Rejects with the first error of a part, or of `close`. */
   readonly finished: Promise<void>;
-  /** Stops taking requests and messages, finishes what has begun, stops the relays, and calls `close`. May be called twice. */
+  /**
+   * Stops taking requests and messages, finishes what has begun, stops the relays, and calls `close`. May be called twice.
+   *
+   * @remarks
+   * Running handlers get `stopTimeoutMs` to finish, and are then rolled back. That does not count as a failed attempt. Handlers of
+   * webhooks keep running, but their HTTP connections are closed after about 10 seconds. The relay then gets `stopTimeoutMs` for its
+   * open calls.
+   *
+   * If some webhooks are still neither applied nor stored, as in a database outage, the service waits for up to `handlerTimeoutMs` plus
+   * 5 seconds. Only then is the pool closed.
+   */
   readonly stop: () => Promise<void>;
   /** The health of all parts. Never rejects. */
   readonly health: () => Promise<ServiceHealth>;

@@ -45,6 +45,27 @@ export interface ManySchemasOptions extends Omit<PostgresOptions, "schema"> {
   /**
    * Which schemas belong to this application, with `*` for any characters, such as `tenant_*`. Default: all of the database that hold
    * an inbox.
+   *
+   * @remarks
+   * The pattern matches only schemas that have the inbox's tables, so migrate a new tenant by its name. Each process scans these schemas
+   * for left-over work every five seconds, and its relay every two. A scan visits at most 50 schemas a second. New work and a process's
+   * own retries do not wait for the scan.
+   *
+   * One schema gets at most half of `lanes`, and a quarter of `maxInHand`. A transaction that takes more than two seconds stops counting
+   * towards `lanes`, so that a locked schema does not stop the others. The consumer's name may have up to 64 bytes.
+   *
+   * Each route, and the relay, can keep a connection busy with a locked schema. It also takes two connections to move a message from the
+   * schema `inbox` to its tenant's schema. A locked schema, or a Citus node that hangs, can occupy the whole pool for about five
+   * seconds. The inbox then opens new connections, while the old PostgreSQL processes stay blocked.
+   *
+   * `inbox run`, `inbox relay` and `inbox console` work in all schemas at the same time. Most other commands begin with the schema
+   * `inbox`, and then take each tenant's schema. `inbox doctor` and `inbox status` skip a schema that does not respond within 30
+   * seconds, or is locked for five, and then exit with 1. Other commands keep waiting. `inbox waiting ID --retry-now` refuses if the id
+   * has a delay in several schemas, so add `--schema` or `--tenant`.
+   *
+   * Health's `stuck` leaves out the messages that wait in the schema `inbox`. A tenant that no process has served yet may report paused
+   * messages as stuck. An entry of the schema `inbox` says "Applied or passed on" after a retry or a repair, and so do entries from the
+   * time before you had many schemas.
    */
   readonly schemas?: string | undefined;
 }

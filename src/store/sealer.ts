@@ -16,6 +16,14 @@ export interface PayloadKey {
  * Where keys come from: a file, an environment variable, a key service. Both functions are called for every
  * message, so cache what is slow to fetch. To rotate keys, let `current` return a new one, and keep the old one
  * in `byId` until `inbox rekey` says that nothing needs it. Change a key before it has encrypted four billion bodies.
+ *
+ * @remarks
+ * With keys, the log has only the class and the code of an error, such as `DatabaseError 28P01`. You still see the full text at
+ * startup, in your own code, in health reports, and in the output of every command except `inbox run`. The text of an error in
+ * `afterCommit` is never stored, so catch that error if you need it.
+ *
+ * If a key cannot be fetched, the message fails with `payload-key-missing`. The start logs an error, and `inbox doctor` usually names
+ * the key.
  */
 export interface PayloadKeys {
   /** The key for new bodies. */

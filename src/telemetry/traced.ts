@@ -31,6 +31,17 @@ interface Traceable {
 /**
  * Runs a handler in a span that continues the trace of its message. The effects that it asks for continue it too. A span of many
  * messages has links to their traces instead.
+ *
+ * @remarks
+ * It finds the trace in the header `traceparent`, in upper or lower case, in a CloudEvent's attribute `traceparent`, or in Pub/Sub's
+ * attribute `googclient_traceparent`. The SQS attribute `AWSTraceHeader` arrives as the header `x-amzn-trace-id`, which
+ * `AWSXRayPropagator` reads.
+ *
+ * If the handler fails, the span's attribute `error.type` has the error's code or class, such as `40P01` or `TypeError`. The span
+ * never has the error's text, which may quote a payload.
+ *
+ * If the consumer has an ORM, name the type of the pool, as in `orm: (pool: pg.Pool) => drizzle(pool)`. Otherwise TypeScript may not
+ * find the type of `db`.
  */
 export function traced<Own extends Traceable["handle"] | Pick<Traceable, "handleBatch">>(handler: Own): Own;
 // An overload that returns a function makes TypeScript check the call last, when it knows the route's schema and ORM.

@@ -14,6 +14,15 @@ const notes = `
 First make payloadKeys.current() return the new key in every process, and keep
 the old key in byId. Your service can keep running. If the command is
 interrupted, run it again. --dry-run counts the rows that use each key.
+It does not try to decrypt them.
+
+Each transaction changes at most 250 rows. Rows that are in use are skipped, and
+tried again up to four times. "inbox decisions" lists each run as a repair with
+the subject rekey.
+
+With a consumer's module, it covers all schemas of that consumer. With a
+--config that only exports payloadKeys, it covers every consumer in --schema, so
+add --consumer if they have different keys.
 
 Examples:
   $ inbox rekey --module consumer.ts --dry-run

@@ -25,7 +25,9 @@ Ctrl-C stops the command after the current batch.
 --rotate is for ledgers that are too large to clean row by row. It empties one
 of the ledger's two tables once everything in it is older than the longest
 retention window. Every consumer needs a window, and you must own the tables.
-Run it from cron, at an interval shorter than the window.
+Run it from cron, at an interval shorter than the window. A rotation holds up
+new messages for up to 1.5 seconds. After you add or rename a consumer,
+rotations wait until that consumer is older than its window.
 
 Exit code 3: something is preventing expired ids from being deleted.`;
 

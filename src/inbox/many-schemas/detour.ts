@@ -15,6 +15,10 @@ import type { Item } from "../item.ts";
 /**
  * Keeps the messages of one schema in `home` while the schema is away. So the broker may forget them, and they do not take the room of
  * others.
+ *
+ * When the schema responds again, one process may keep storing its messages here for a few seconds, while another process already
+ * applies new ones. A newer message can then overtake a kept message. If both have one id, the newer payload is applied, and the kept
+ * message goes to quarantine.
  */
 export class Detour {
   readonly #shared: SchemasRun;

@@ -36,7 +36,14 @@ export interface RetentionPlan {
 
 const dayMs = 86_400_000;
 
-/** Calculates the window from what can go wrong. Asks no one and reads no clock. Throws `invalid-option` for a wrong duration. */
+/**
+ * Calculates the window from what can go wrong. Asks no one and reads no clock. Throws `invalid-option` for a wrong duration.
+ *
+ * @remarks
+ * It takes the longest delay with which a duplicate can arrive, and adds your longest outage and a margin. With a delay of 8 days, an
+ * outage of 2 days and the default margin, you need 11 days. It considers redeliveries, rewinds, redriven dead letters, senders'
+ * retries, restores and replays. It also warns if the broker would lose messages during an outage or a restore.
+ */
 export function retentionPlan(facts: RetentionFacts): RetentionPlan {
   const { brokers, declared = {}, measured, marginMs = dayMs } = facts;
   warnOfNames("retentionPlan: ", facts, { brokers: true, declared: true, measured: true, marginMs: true });

@@ -1,5 +1,8 @@
 // With many schemas, a conflict can have two entries: one in the schema `inbox`, from a time when its tenant's schema was away, and one
 // in the tenant's schema, for a later copy. Two repairs with two new ids would apply the event twice.
+//
+// So after a repair, the inbox refuses to repair or retry the other entry. While either schema is locked, it refuses every repair. But a retry
+// in the tenant's schema does not prevent a repair in the schema `inbox`, where the entry has a name such as `accounting@tenant_7`.
 import { hasCode, InboxError } from "../../errors.ts";
 import { computeFingerprint, type Fingerprint } from "../../message/fingerprint.ts";
 import { identityDigest } from "../../message/identity.ts";
