@@ -69,11 +69,59 @@ export interface GivenDefinition<
   /**
    * Makes the pool at the first use: `(url) => new pg.Pool({ connectionString: url })`. The consumer ends it when it closes. Or give a
    * pool that your application has already. The consumer never ends that.
+   *
+   * @remarks
+   * On a pool that you share with the inbox:
+   * - Your type parsers and `DateStyle` apply to the statements of handlers. Your hooks also run for the inbox's connections outside the
+   *   pool.
+   * - A tracing library sees each statement, but the comments that it adds to the SQL do not reach PostgreSQL.
+   * - With `pg` and no pooler, a lane keeps its connection between messages until other code waits for the pool. It releases the connection
+   *   each time if the pool has `acquire` or `release` listeners, `maxUses`, or a replaced `connect`.
+   * - If the pool hands out a client that is still busy, the inbox waits for it. If the client is inside a transaction, the inbox closes
+   *   it.
+   * - After `pg`'s `query_timeout`, the statement keeps running, so the inbox treats the connection as lost.
+   * - With `pg`, the inbox prepares those of its own statements whose plan does not depend on a table's size.
+   * - `pg.native` and wrapped clients of `pg` work, but more slowly.
+   *
+   * The inbox refuses a client of postgres.js that transforms column names, or has `fetch_types: false`. Version 3.4 of that driver has
+   * faults of its own:
+   * - Before 3.4.7, a lost connection can end your process. In later versions too, an unhandled rejection can do that if the database goes
+   *   away just as the driver connects.
+   * - If the server ends a connection during a statement, the connection's next query gets that error too.
+   * - In your own `sql.begin`, a lost connection can throw an uncaught `TypeError`, and leave the pool one connection short. The inbox's
+   *   transactions do not use `sql.begin`.
    */
   readonly pool: Pool;
-  /** Makes your ORM, for the handlers' `db`: `(pool) => drizzle(pool)`. Put it after `pool` and before `routes`. See docs/advanced/drivers.md. */
+  /**
+   * Makes your ORM, for the handlers' `db`: `(pool) => drizzle(pool)`. Put it after `pool` and before `routes`. See
+   * docs/advanced/drivers.md.
+   * With `(pool) => pool`, `db` is a `pg` client, or a transaction as inside `sql.begin`.
+   *
+   * @remarks
+   * A read through the global client needs a second connection, so a pool of one cannot serve it. If handlers hold the whole pool, the read
+   * gets the next connection that becomes free. If all other handlers wait for connections or locks too, one is rolled back after two
+   * seconds, and runs again without using an attempt. That also happens if no handler ends for ten seconds, or for half of
+   * `handlerTimeoutMs`. From then on, the process leaves one connection free.
+   *
+   * The inbox removes payload values from error texts, so a copy of an ORM's `error.message` may lose its reason. Pass the error as the
+   * `cause`.
+   *
+   * Some ORMs differ in a handler:
+   * - Prisma: `handlerTimeoutMs` replaces its time limit for transactions. Rows from `tx.query` have the same types as rows from
+   *   `$queryRaw`, so cast a column that Prisma does not support to `text`. Before version 7, `db` has no `$transaction`.
+   * - Prisma 8: It sets `DateStyle` before each transaction and leaves it so, which does not affect other clients of PgBouncer. With `url`,
+   *   the inbox cannot see the size of its pool, so a route does not grow beyond `lanes`.
+   * - Drizzle: If its postgres.js client has `transform` or `fetch_types: false`, handlers run on the inbox's client, with a warning.
+   * - Kysely: `inflightQueryAbortStrategy: "cancel query"` fails.
+   * - Knex: `executionPromise` stays pending after a rollback.
+   * - Sequelize with `useCLS`: After a rollback or a timeout, the handler's later queries fail, except those of a second `Sequelize`.
+   * - Drizzle, Knex, Kysely and postgres.js: A COPY stream is refused.
+   */
   readonly orm?: ((pool: NoInfer<PoolOf<Pool>>, setup: Setup) => Orm | Promise<Orm>) | undefined;
-  /** Wraps each call of a handler, inside its transaction. See docs/handlers.md. */
+  /**
+   * Wraps each call of a handler, inside its transaction. It can fail the message by throwing, but cannot replace the handler's result or
+   * hide its error. See docs/advanced/drivers.md.
+   */
   readonly around?: Around<DbOf<HandlersOrm>> | undefined;
   /** The routes, by name. A consumer with destinations may leave them out. */
   readonly routes?: RoutesOf<Payloads, HandlersOrm, Bodies>;

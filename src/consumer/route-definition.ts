@@ -144,6 +144,28 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
    * `own`: each message has a transaction of its own. `shared`: messages that wait share one, which is faster for a quick handler, and
    * slower for a handler that waits, as for an API. `auto`: they share one if that cannot change the result. See
    * docs/advanced/transactions.md. Default `own`, or `shared` for `handleBatch`.
+   *
+   * @remarks
+   * With `auto`, a returned statement may share a transaction only if all of this is true:
+   * - It is a single `insert`, `update`, `delete`, `merge` or `select`, without `skip locked` or `nowait`, at `read committed`.
+   * - Its tables, including those that a cascade reaches, are ordinary or partitioned. None has a trigger, a rule, row-level security, a
+   *   deferrable constraint, a `not valid` foreign key, or a column of a domain or composite type.
+   * - It calls only built-in functions that are immutable or harmless, such as `nextval` and `gen_random_uuid`. That includes its tables'
+   *   defaults, checks and indexes. `set_config`, `current_setting`, `pg_notify` and advisory locks are not harmless.
+   * - It does not use the transaction's time, not even through a default of `now()` or a parameter such as `"today"`.
+   * - The handler has at most 64 different statements, of up to 20,000 characters each.
+   *
+   * The inbox checks each message's statements, and checks the tables again before each shared commit. If a statement does not qualify, the
+   * handler runs again in its own transaction, without using an attempt.
+   *
+   * Sharing always has these side effects:
+   * - Logical replication and `xmin` show one transaction for many messages.
+   * - If one message fails, the other handlers of its transaction run again, which leaves larger gaps in your sequences.
+   * - Rows stay locked until the commit, which `maxTransactionMs` limits.
+   * - A shared transaction does not wait for keys. Messages whose keys are held follow later, in order.
+   * - After it has met a locked row, the inbox puts fewer messages together for up to 30 seconds. Meanwhile, the route's shared
+   *   transactions may wait for each other on an advisory lock.
+   * - Webhooks wait for one of the route's lanes, so they suffer most from a slow handler.
    */
   readonly transactions?: "own" | "shared" | "auto" | undefined;
   /**

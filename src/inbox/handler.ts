@@ -15,7 +15,19 @@ import { callPlace } from "../util/call-place.ts";
 
 /** The transaction that claims the message. It works until the handler has settled; after that every use rejects. */
 export interface HandlerTx {
-  /** Runs a statement in this transaction. */
+  /**
+   * Runs a statement in this transaction.
+   * A parameter that is `undefined` becomes `NULL`. If the text has several statements, you get the result of the last one.
+   *
+   * @remarks
+   * A statement can have 65,535 parameters. For more values, pass arrays to `unnest`.
+   *
+   * You may switch roles, as with `set local role tenant_7`. That role needs no rights on the inbox's tables, even for `outbox.send`,
+   * because the inbox writes to them with your pool's role.
+   *
+   * After you change a column's type, a trigger function can fail with SQLSTATE 42804. The inbox then closes the connection, and the
+   * message uses up one attempt. To avoid that, recreate the function in the same migration.
+   */
   query<Row = Record<string, unknown>>(
     text: string | Statement,
     values?: readonly unknown[],
@@ -29,6 +41,18 @@ export interface HandlerContext<Db = unknown> {
   /**
    * With the option `orm`: your ORM in the same transaction, as its own transaction function gives it to a callback. It must
    * not commit or roll back.
+   *
+   * @remarks
+   * A nested transaction becomes a savepoint:
+   * - After its rollback, writes and effects throw `transaction-sealed` in any branch of its `Promise.all` that goes on. But a callback
+   *   that rolls back by hand can still write until its promise settles.
+   * - The message fails if a rollback has undone another task's write, or could not undo its own. It also fails if the handler ends inside
+   *   a nested transaction that has written.
+   * - Transactions that begin side by side run one after another with a joined client, Prisma, Knex and MikroORM. With TypeORM, they do so
+   *   only if they begin at the same moment.
+   * - Without a callback, as in Knex's `await db.transaction()`, the inbox recognizes the transaction's statements, but not its effects or
+   *   `afterCommit` functions. A rollback drops all that were requested while it was open. With a joined client, such an effect fails the
+   *   message.
    */
   readonly db: Db;
   /** Asks for effects outside the database. A relay sends them once the transaction has committed. */
@@ -41,6 +65,15 @@ export interface HandlerContext<Db = unknown> {
   /**
    * Calls a function once the transaction has committed: at most once, and never after a rollback. A crash can skip it, so
    * use `outbox` for anything that must happen.
+   * Callbacks run in order, and the inbox waits for them for up to `handlerTimeoutMs`. Rolling back to a savepoint does not remove a
+   * callback.
+   *
+   * @remarks
+   * Callbacks are skipped in a dry run, and if PostgreSQL's answer to COMMIT is lost. In the same process and pool, the key's next message
+   * starts after the callbacks. In another process, it waits only for the commit.
+   *
+   * If a callback calls the inbox, do that last, and prefer `process`. `processBatch` may need the lane that the callback occupies, and
+   * then waits for up to `handlerTimeoutMs`.
    */
   readonly afterCommit: (callback: () => unknown) => void;
 }

@@ -56,7 +56,7 @@ export interface InboxOptions<
   readonly orm?: Orm | undefined;
   /**
    * Wraps each call of a handler, inside its transaction: `(context, next) => storage.run(context.db, next)`. Use it to reach
-   * the transaction from deep in the call stack. See docs/handlers.md.
+   * the transaction from deep in the call stack. See docs/advanced/drivers.md.
    */
   readonly around?: Around<Db> | undefined;
   /**
@@ -82,6 +82,21 @@ export interface InboxOptions<
   /**
    * Transactions at the same time. If you set it for a route, it holds for all its messages together, and otherwise for `processBatch` and
    * `run`. Must be fewer than the pool's connections. Default 4 if the pool allows it, and up to 16 while it has connections to spare.
+   *
+   * @remarks
+   * A free lane takes the oldest message whose key is free, so a slow key does not hold up other keys. If several routes use a pool that is
+   * too small for all their lanes, each route gets fewer, but at least one. A schema for each tenant does not add lanes.
+   *
+   * Without this option, webhooks and `process` take a lane only if the route shares transactions. They wait for a lane for about
+   * `handlerTimeoutMs`, and then get 503 or `busy`. They never wait for other messages to share a transaction with, and their handler sees
+   * the caller's `AsyncLocalStorage` even in a shared one.
+   *
+   * A call from a handler or from `afterCommit` needs no lane, because its caller may have the last one. For the same reason, a message
+   * needs no lane if such a call is waiting for its key.
+   *
+   * With one lane, a message that waits for its key also holds up other keys: for one second if it came from a source, and in
+   * `processBatch` until it is `busy`. But other keys overtake a waiting webhook or call of `process`. Messages from `accept` or `mode:
+   * "store-first"` keep only the order of their key.
    */
   readonly lanes?: number | undefined;
   /**
@@ -94,7 +109,13 @@ export interface InboxOptions<
   readonly maxBatch?: number | undefined;
   /** How long a transaction of many messages may last, in milliseconds. Default 250. */
   readonly maxTransactionMs?: number | undefined;
-  /** How long one handler may take, in milliseconds. Default 30,000. */
+  /**
+   * How long one handler may take, in milliseconds. Default 30,000.
+   *
+   * @remarks
+   * It does not cancel a running statement, so a handler can wait forever for a row lock. Only a stop does not wait: a second after
+   * `stopTimeoutMs`, the service closes each connection on which a statement is still running.
+   */
   readonly handlerTimeoutMs?: number | undefined;
   /** How long to wait for a connection, in milliseconds. Default 5,000. */
   readonly connectTimeoutMs?: number | undefined;

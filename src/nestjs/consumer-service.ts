@@ -22,7 +22,15 @@ import { watchForgottenOrm } from "./forgotten-orm.ts";
 import { nestLogger, restarts } from "./inboxes.ts";
 import { atCall, bindProviders, declaredBy, providedBy, type Providers } from "./injected.ts";
 
-/** The consumer, and what the application replaces in it, such as `pool`, `orm` and `around`. */
+/**
+ * The consumer, and what the application replaces in it, such as `pool`, `orm` and `around`.
+ * The module never closes what you give it.
+ *
+ * @remarks
+ * If the application has an ORM and `orm` is not set, the module logs a warning. If a handler then writes through the ORM and fails, a
+ * retry would repeat the write, so the message goes to quarantine at once. That safeguard does not cover a handler that uses both the ORM
+ * and `tx`. `orm: false` turns off the warning and the safeguard.
+ */
 export interface ConsumerModuleOptions extends ConsumerChanges {
   /** What `defineConsumer` returns. */
   readonly consumer: Consumer;
@@ -33,7 +41,16 @@ export interface ConsumerModuleOptions extends ConsumerChanges {
 /** A health indicator's result for `@nestjs/terminus`. From version 12 on, `status` can also be `degraded`. */
 export type ConsumerHealth = Record<string, { status: "up" | "down"; routes: Record<string, string> }>;
 
-/** The consumer of `ConsumerModule`. Inject it to serve webhooks and health checks, or to give messages to a route. */
+/**
+ * The consumer of `ConsumerModule`. Inject it to serve webhooks and health checks, or to give messages to a route.
+ * To inject it outside the module that imports `ConsumerModule`, add `ConsumerModule` to that module's `exports`.
+ *
+ * @remarks
+ * A testing module needs only `compile()`. The service then stores effects and processes messages, but starts no source, worker or relay.
+ *
+ * If a source fails, the whole consumer stops and starts again. It waits longer after each try, up to a minute. At shutdown, the service
+ * waits for running handlers in `onModuleDestroy`, and responds to new webhooks with 503.
+ */
 export class ConsumerService<Name extends string = string, Effects extends Addressed = Addressed>
   implements OnModuleInit, OnApplicationBootstrap, OnModuleDestroy, OnApplicationShutdown
 {
@@ -80,7 +97,11 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
     })(request, response);
   }
 
-  /** For a health check of `@nestjs/terminus`: whether the routes and destinations of this process make progress. */
+  /**
+   * For a health check of `@nestjs/terminus`: whether the routes and destinations of this process make progress.
+   * It is `down` if the database does not respond, or while the consumer is stopped. It is `degraded` if messages or effects fail or wait
+   * too long, and Terminus then still responds with 200.
+   */
   async health(key: string = this.consumer.name): Promise<ConsumerHealth> {
     const { status: own = "ok", runs = {} } = (await this.#service?.health()) ?? {};
     const routes = Object.fromEntries(Object.entries(runs).map(([name, run]) => [name, run.status]));

@@ -12,6 +12,16 @@ export type Providers = Pick<ModuleRef, "get">;
 /**
  * Makes a provider's method a handler, or a destination's `deliver` or `via`: `injected(Payments, "credit")`. Throws `invalid-option`.
  * A wrapper may call a handler or `deliver`, and must pass on its context, or a copy such as `{ ...context }`.
+ * It also fits a type of `byType`. For `via`, the method returns the destination, so it can use `ConfigService`. Type a handler's second
+ * parameter as `RouteContext`.
+ *
+ * @remarks
+ * An example is `{ outbox }: RouteContext<undefined, { email: typeof Mail }>`. Name your ORM's type in place of `undefined` only if
+ * `defineConsumer` itself has the `orm` option.
+ *
+ * The module cannot check a wrapped provider at startup. If that provider is missing, messages wait, and the log says why. A command
+ * without providers stops with an error if it needs the method. If a wrapper hides `injected`, a replay stops at its first call, and other
+ * commands leave the message or effect waiting.
  */
 export function injected<
   Provider extends Record<Method, (message: never, context: never) => unknown>,

@@ -223,7 +223,29 @@ export const statement = (text: string, values: readonly unknown[] = []): BuiltS
 
 const texts = new WeakMap<TemplateStringsArray, string>();
 
-/** A statement from a template: each `${value}` becomes a parameter, never text. Another `sql` or `statement` becomes a part of it. */
+/**
+ * A statement from a template: each `${value}` becomes a parameter, never text. Another `sql` or `statement` becomes a part of it.
+ * It runs only if the handler returns it or passes it to `tx.query`. Call `.expecting` only on the whole statement.
+ *
+ * @remarks
+ * To join a list of fragments, write ``list.reduce((all, one) => sql`${all}, ${one}`)``.
+ *
+ * A statement is never sent as data. The message fails with `invalid-handler` if a statement is inside an array or an object, or among the
+ * values of `tx.query` or `statement`.
+ *
+ * In a declared consumer, a handler fails with `dropped-work` if it builds a statement and does not run it:
+ * - A statement counts as run if its `text` is a part of a statement of the message's transaction. So you can pass it to your ORM.
+ * - A fragment that could not run on its own may stay unused, such as an empty one or ``sql`and paid` ``. So may a statement whose first
+ *   word is misspelled. A subquery could run, so build it only where you use it.
+ * - Printing it, writing it as JSON, or reading its `text` without its `values` does not run it. If the handler reads all of it, it may
+ *   have run it in another database. The message is then applied, and the inbox warns once.
+ * - Build a statement for `afterCommit` inside the callback.
+ * - You can build statements outside the handler, or keep them for later messages. Before it fails a message, the inbox runs the handler
+ *   once more, and a kept statement is not built again.
+ *
+ * Return one statement or a flat array. TypeScript accepts an `await` before a statement, but the rule `await-thenable` of
+ * typescript-eslint reports it.
+ */
 export function sql(parts: TemplateStringsArray, ...given: readonly unknown[]): BuiltStatement {
   const watch = openWatch();
   if (given.some(isBuiltStatement)) return withFragments(parts, given, watch);

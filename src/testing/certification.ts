@@ -25,9 +25,18 @@ export interface CertificationOptions<
 > {
   /** The handler, as you give it to `inbox.run` or `inbox.process`. */
   readonly handler: Handler<DataOf<Schema>, unknown, DbOf<Orm>>;
-  /** Creates your tables, and the rows that the handler needs. `url` is the database that `db` is connected to. */
+  /**
+   * Creates your tables, and the rows that the handler needs. `url` is the database that `db` is connected to.
+   * If it runs a migration tool, close the tool's connection afterwards.
+   */
   readonly prepare: (db: Pool, url: string) => unknown;
-  /** At least two, best about the same rows. The handler must be able to apply each of them. */
+  /**
+   * At least two, best about the same rows. The handler must be able to apply each of them.
+   *
+   * @remarks
+   * The certification starts the first messages of 16 keys together. It holds back their commits for up to about four seconds, until each
+   * handler has ended or waits for a lock. Other messages meet only by chance.
+   */
   readonly messages: readonly SampleMessage[];
   /**
    * The options that you give to `createInbox`, such as `payloadSchema`, without the store. Or a function that returns them: it gets the URL
@@ -37,7 +46,10 @@ export interface CertificationOptions<
     | ProductionOptions<Schema, Orm>
     | ((url: string) => ProductionOptions<Schema, Orm> | Promise<ProductionOptions<Schema, Orm>>)
     | undefined;
-  /** What may differ: a table, a column as `table.column`, or an address that the handler may call as `host:port`. */
+  /**
+   * What may differ: a table, a column as `table.column`, or an address that the handler may call as `host:port`.
+   * Serial ids, current timestamps and random UUIDs are always ignored. The comparison covers up to 10,000 rows of each table.
+   */
   readonly ignore?: readonly string[] | undefined;
   /** A PostgreSQL server on which databases can be created. Default: DATABASE_URL, or the PostgreSQL that npm ships. */
   readonly url?: string | undefined;
@@ -50,7 +62,10 @@ export interface RouteCertificationOptions<Name extends string = string> extends
 > {
   /** What `defineConsumer` returns. */
   readonly consumer: Consumer<Name>;
-  /** The name of the route. */
+  /**
+   * The name of the route.
+   * It runs in the schema `inbox`, whatever its consumer's `schema` is.
+   */
   readonly route: NoInfer<Name>;
 }
 

@@ -48,15 +48,20 @@ export interface TestKit extends AsyncDisposable {
   /**
    * Returns a declared consumer on the kit's database, with its schema migrated. It lasts until `close`. Rejects with `invalid-option` if
    * its function `pool` or `orm` leads to another database.
+   * Call it once. To override options, pass `consumer.with({ retry })`, for example.
    */
   readonly use: <Name extends string, Effects extends Addressed = Addressed>(
     consumer: Consumer<Name, Effects>,
   ) => Promise<Consumer<Name, Effects>>;
-  /** Puts all rows and your sequences back to how `prepare` left them, and forgets failed deliveries. Stop runs, workers and relays first. */
+  /**
+   * Puts all rows and your sequences back to how `prepare` left them, and forgets failed deliveries. Stop runs, workers and relays first.
+   * It stops a consumer from `use` by itself.
+   */
   readonly reset: () => Promise<void>;
   /**
    * Delivers a message once, to a route or with `inbox.process`. If it fails, the kit keeps it for `drain`. Later messages with its key are `busy` until
    * then.
+   * A route's format reads the key, type and tenant from the payload.
    */
   readonly deliver: {
     (route: Route, message: TestMessage): Promise<Processed<unknown>>;
@@ -66,7 +71,11 @@ export interface TestKit extends AsyncDisposable {
       message: TestMessage,
     ): Promise<Processed<Result>>;
   };
-  /** Signs a webhook and sends it once, to a route, a receiver or your app's `fetch`. If the answer is 5xx, the kit keeps it for `drain`. */
+  /**
+   * Signs a webhook and sends it once, to a route, a receiver or your app's `fetch`. If the answer is 5xx, the kit keeps it for `drain`.
+   * For SendGrid, make a key pair, give the public key to the route, and pass the private key as `secret`. If the route's `verify` is a
+   * function, put the signature into `headers`.
+   */
   readonly webhook: {
     (route: Route, webhook: RouteWebhook): Promise<Response>;
     (receiver: (request: Request) => Response | Promise<Response>, webhook: TestWebhook): Promise<Response>;
@@ -74,6 +83,7 @@ export interface TestKit extends AsyncDisposable {
   /**
    * Retries what has failed, without delays, until it is applied or in quarantine. Then `relay` sends the effects, without delays,
    * pauses or rate limits. Rejects after 100 tries of one message or effect, and if an effect's destination is not one of `relay`.
+   * It also rejects if an effect stays unsent, unless that effect is in quarantine or waits behind an entry there.
    */
   readonly drain: (options?: DrainOptions) => Promise<void>;
   /** Returns the effects that were committed and have not been sent, oldest first. */
@@ -82,7 +92,13 @@ export interface TestKit extends AsyncDisposable {
   readonly close: () => Promise<void>;
 }
 
-/** Creates a database with the inbox's tables and yours. Rejects with what `prepare` throws. */
+/**
+ * Creates a database with the inbox's tables and yours. Rejects with what `prepare` throws.
+ *
+ * @remarks
+ * You can use `vi.useFakeTimers()` or `jest.useFakeTimers()`. From the kit's next call on, the inbox, `pg` and postgres.js get real timers.
+ * The timers of your handler and your ORM stay fake, and so does `Date`. Advancing the clock past `handlerTimeoutMs` still ends a handler.
+ */
 export async function createTestKit(options: TestKitOptions = {}): Promise<TestKit> {
   checkNames("", options, { prepare: true, url: true, payloadKeys: true });
   keepTimersReal();

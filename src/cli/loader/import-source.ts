@@ -21,7 +21,25 @@ const isOwnEntry = (specifier: string): boolean =>
   /^transactional-inbox\/[a-z]+$/.test(specifier) && !(specifier in own);
 const isJson = (specifier: string): boolean => specifier.endsWith(".json") && !specifier.startsWith("file:");
 
-/** Runs a module that Node.js cannot load as its compiler means it. jiti runs the project's files, and Node.js the packages. */
+/**
+ * Runs a module that Node.js cannot load as its compiler means it. jiti runs the project's files, and Node.js the packages.
+ *
+ * This serves the modules of consumers, handlers, `--config` and `--decoder`, and works in the same way on every supported Node.js:
+ * - `./credit.js`, `./credit` and `@/lib/credit` find `credit.ts`, by `paths` and `baseUrl` of the nearest `tsconfig.json`.
+ * - JSON, enums, JSX, and types that are imported without `type` are accepted. Each file is compiled alone, as with `isolatedModules`.
+ * - Decorators follow `experimentalDecorators`, and get their metadata. That setting is on without a `tsconfig.json`, and in a file that
+ *   decorates a parameter.
+ * - A file with a class is compiled by the project's TypeScript, if that has a version from 5.4 to 6. A project on version 7 can add
+ *   `@typescript/typescript6`. Otherwise Babel compiles the file. It calls every decorator as an experimental one, and refuses a standard
+ *   decorator of a field, or one that replaces its method.
+ * - In CommonJS, a statement above an import runs first, as with `tsc`. That needs such a TypeScript, and a `module` setting that emits
+ *   CommonJS. With TypeScript 7 alone, or if the statement uses a later import, the imports run first, with a warning. There is also a
+ *   warning if the project or its workspace lists `tsx`.
+ * - Without `esModuleInterop`, `import * as express` gives the exported function or object itself.
+ * - Of a package with two builds, a CommonJS project with a `tsconfig.json` gets the build for `require`.
+ * - In CommonJS, the files that an ORM requires by a pattern such as `*.entity{.ts,.js}` are compiled too, and `exports.default` is the
+ *   default export.
+ */
 export async function importSource(file: string): Promise<unknown> {
   const { createJiti } = await import("jiti");
   // Its cache lies in the shared temporary directory, where other users of the machine could put code for us to run.

@@ -27,6 +27,27 @@ const unseen = new WeakSet<KeyTurn>();
 /**
  * Holds a message back while a handler or callback that led to it has its key. If that one awaits the message, it would wait for itself,
  * so it lends its key.
+ *
+ * A handler or an `afterCommit` callback may call `process` for another message, the inner message. If a handler makes the call:
+ * - With the handler's key and a direct `await`, the inner message runs at once, under the handler's lock. It does not see the handler's
+ *   changes, and may change rows that the handler has already read.
+ * - With that key and a wrapper, it runs after two seconds, with a warning. The handler loses those seconds once for each message.
+ * - With that key and no `await`, it starts after the handler has ended.
+ * - With another key that is locked, it gets `busy` after one or two seconds. To end a possible deadlock, the handler runs again.
+ * - With the key of another message in the shared transaction, it gets `busy` at once. The messages then run in separate transactions.
+ * - With any other key, a handler in a shared transaction that waits for over a second runs again alone. The inner message may need a row
+ *   that another message of that transaction has locked.
+ * A handler that runs again for these reasons uses no attempt. But if the inner message changes a row that the handler has already changed,
+ * the two wait for each other until `handlerTimeoutMs`, and the attempt fails. For `handleBatch`, that applies to every row of its batch.
+ *
+ * If a callback makes the call:
+ * - With the callback's key and a direct `await`, the inner message runs after the key's other callbacks.
+ * - With that key and a wrapper or `.then`, it runs when all callbacks have ended, or after 100 ms if the caller is still running.
+ * - If two callbacks await messages with each other's keys, one of the two runs after a second, with a warning.
+ *
+ * A wrapper is RxJS, or `new Promise` as in p-retry, p-map, p-limit, p-timeout and opossum. A direct `await` counts as a wrapper too if
+ * other code waits for the same promise, if it is compiled for ES2016 or older, or if there are no async stack traces, as with Bun or
+ * zone.js.
  */
 export function whenKeyIsDue(context: LaneContext, item: Item, start: () => void): void {
   const holder = KeyTurn.holderOf(context, item);

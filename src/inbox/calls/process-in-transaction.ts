@@ -25,6 +25,10 @@ import { newItem } from "../new-item.ts";
  * Claims a message inside the caller's transaction, and runs the work if the message is new. Nothing is
  * retried, because the transaction is the caller's. Quarantine uses another connection, so its entries stay
  * even if the caller rolls back.
+ *
+ * During a pause, it rejects with `consumer-paused`. But at repeatable read and serializable, the caller's transaction cannot see a pause
+ * that came after it began. So if that transaction is older than 1.5 seconds, this asks on another connection. If none is free, it runs the
+ * work, and logs a warning.
  */
 export async function processInTransaction<Result>(
   context: LaneContext,

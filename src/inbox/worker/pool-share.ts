@@ -53,6 +53,12 @@ export class PoolShare {
   /**
    * How many keys the run may lock at a time. PostgreSQL has one table for the locks of all connections, so the run may use the shares of its
    * part of the pool, or of its `lanes` and the free connection.
+   *
+   * For each connection of its pool, up to ten, the inbox allows itself `max_locks_per_transaction` plus 32 locks, which is 960 by default.
+   * Routes on one pool divide those, but each gets at least 96 for each lane, plus another 96. Separate pools add up: ten pools of ten take
+   * up to 9,600 locks. The table's nominal size is `max_locks_per_transaction` times `max_connections`. Raising the former helps little
+   * against "out of shared memory", because the inbox then takes more locks too. A correction or a renamed consumer locks each key under
+   * each name, so fewer of its keys fit.
    */
   locks(lanes: number): number {
     const runs = this.#shares.size + (this.#shares.has(this) ? 0 : 1);

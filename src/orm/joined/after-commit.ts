@@ -9,6 +9,7 @@ const callerUnknown =
 /**
  * In a handler, calls a function after the commit, and never after a rollback. The promise then resolves at once. Outside a handler, it
  * calls the function now, and the promise settles with it. A crash can skip the function, so use the outbox for anything that must happen.
+ * The rollback of a nested transaction also drops the functions that were given inside it.
  */
 export function afterCommit(callback: () => unknown): Promise<void> {
   checkFunction("afterCommit", callback);
@@ -26,6 +27,10 @@ export function afterCommit(callback: () => unknown): Promise<void> {
 /**
  * Runs a function as if no handler had called it, and returns its result. Joined clients use their own connections in it, and in all
  * that it starts. Use it for work that outlives a handler, such as a timer. Its writes are not rolled back with the handler's.
+ *
+ * @remarks
+ * Without it, a timer belongs to the handler that starts it. If that handler rolls back, all later queries of the timer throw. If only its
+ * nested transaction rolls back, the timer can still read, but its writes and transactions throw.
  */
 export function detached<Result>(work: () => PromiseLike<Result>): Promise<Result>;
 export function detached<Result>(work: () => Result): Result;

@@ -39,6 +39,14 @@ interface Wait {
  *
  * Time alone cannot tell silence from a long statement, so this asks the server on another connection whether it is still working. One timer
  * serves all connections.
+ *
+ * The question is asked after ten seconds without an answer, and a silent connection is usually closed, and its session ended, within 30
+ * seconds. It takes longer in these cases:
+ * - If PostgreSQL reports that the session waits for the network, which is common with postgres.js, it takes two minutes.
+ * - Behind a pooler, the connection's session is unknown. So the connection stays while any long transaction of the same role is running.
+ * - With postgres.js behind a pooler and a full pool, it stays for up to `handlerTimeoutMs`.
+ * - With postgres.js, the dead connection keeps its place in the pool until the operating system gives up on it.
+ * - A connection that an ORM has opened is not watched.
  */
 export function leaveGoneServers(driver: Driver, limits: SilenceLimits = usualLimits): Driver {
   const watch = new SilenceWatch(driver, limits);

@@ -78,7 +78,13 @@ export interface KeyRequest {
   readonly isFirst: boolean;
 }
 
-/** Waits in PostgreSQL's queue for the locks of a key. Whoever is in that queue gets a lock before its holder can take it again. */
+/**
+ * Waits in PostgreSQL's queue for the locks of a key. Whoever is in that queue gets a lock before its holder can take it again.
+ *
+ * A message waits here only for a moment at a time. So if five keys have waiting messages, a free key can go unnoticed for half a second,
+ * or for two seconds if the pool is full. Above read committed, a transaction that has waited begins again, so that its handler sees the
+ * last commit.
+ */
 export async function waitForKey(
   connection: DriverConnection,
   { schema, locks, waitMs, isFirst }: KeyRequest,
