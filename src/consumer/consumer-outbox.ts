@@ -14,7 +14,17 @@ import type { Addressed } from "./destination-definition.ts";
 import { effectCheck } from "./open-destinations.ts";
 import { placeEffects } from "./place-effects.ts";
 
-/** A consumer's outbox for your own transactions. It takes only the consumer's destinations. An effect has no tenant unless it names one. */
+/**
+ * A consumer's outbox for your own transactions. It takes only the consumer's destinations. An effect has no tenant unless it names one.
+ *
+ * @remarks
+ * It never takes a second connection, so it works when the pool is full. An unknown destination, or a body that does not
+ * fit `validate`, is a compile error, and fails with `invalid-effect` at run time.
+ *
+ * With many schemas, it calls your function `schema` with the effect's `tenant`, `producer`, `id` and `key`. If that
+ * schema has not been migrated, the call fails with `invalid-effect`. A handler's own `outbox` always uses the schema of
+ * its message.
+ */
 export interface ConsumerOutbox<Effects extends Addressed = Addressed> {
   /**
    * Stores an effect in your open transaction: a client of `pg` on which BEGIN ran, the `sql` of a `sql.begin` callback, or the

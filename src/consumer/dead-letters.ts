@@ -4,7 +4,18 @@ import { refuseOption } from "../message/refuse-option.ts";
 import { showValue } from "../message/show-value.ts";
 import { checkNames, oneOf } from "../options/known-options.ts";
 
-/** Where a route reports the messages that it puts into quarantine. */
+/**
+ * Where a route reports the messages that it puts into quarantine. A letter has the message's payload, type, tenant and
+ * headers, but no key. Headers with credentials, or with `signature` or `hmac` in their names, are left out. It also has
+ * the headers `dead-letter-id`, `dead-letter-producer` and `dead-letter-key` (the message's own), `dead-letter-code`
+ * (the cause), and `dead-letter-entry` (the number in quarantine). SQS takes only ten attributes, so a letter with more
+ * headers goes to quarantine there. Give such a letter to a second route, which sends only what you need.
+ *
+ * @remarks
+ * A message that is retried and fails again gets another entry and another letter. Replays, erasures, operators'
+ * commands such as `--give-up`, and messages that are dead letters themselves send none. Neither do replicas of 0.11.0
+ * or earlier.
+ */
 export interface DeadLetters {
   /** One of the consumer's destinations. A letter has the message's payload, so it must fit the destination's `validate`, if there is one. */
   readonly destination: string;

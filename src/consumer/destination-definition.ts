@@ -17,9 +17,35 @@ export type Deliver<Schema = unknown> = (
 
 /** A destination to which a function of yours sends. */
 export interface OwnDestination<Schema = unknown> extends Omit<DeliveryOptions, "maxBatch"> {
-  /** A Standard Schema for the `json` of its effects. It gives them their type, and `outbox.send` checks them. */
+  /**
+   * A Standard Schema for the `json` of its effects. It gives them their type, and `outbox.send` checks them.
+   *
+   * @remarks
+   * The schema must be synchronous, and may run several times for one effect. Before it sends, the relay checks the
+   * stored body again. A body that does not fit goes to quarantine as `destination-refused`: accept both shapes and
+   * retry the effect, or repair its body.
+   *
+   * That check skips values that do not survive JSON, such as a `Date`, a `Buffer` or `undefined`, and unions that hold
+   * them. To have the whole body checked, use only JSON's types. An effect that was requested without the consumer is
+   * checked whole, so accept its JSON form too.
+   */
   readonly validate?: Schema;
-  /** How long to keep each effect after it has ended, such as `"30d"`, so that you can read and resend it. Default: it is not kept. */
+  /**
+   * How long to keep each effect after it has ended, such as `"30d"`, so that you can read and resend it. Default: it is not kept.
+   *
+   * @remarks
+   * The history keeps each effect that is sent, cancelled, discarded or expired, and its row commits together with that
+   * outcome. It may be kept for longer than the effects' ids. Like a route's history, it is encrypted with
+   * `payloadKeys`, hidden by `redact`, and reached by `inbox erase` and `inbox rekey`. The relay's role needs privileges
+   * on all of the inbox's tables.
+   *
+   * The history begins when a consumer with this option first connects. A change or a removal takes effect when that
+   * consumer's relay next sends to the destination. After a removal, existing rows still expire with the last window.
+   *
+   * If two consumers declare a destination with the same name, each decides about the history of its own effects,
+   * whichever relay sends them. The history knows an effect's consumer by its producer. If no consumer has claimed that
+   * producer yet, the effect enters the longest history.
+   */
   readonly history?: string | undefined;
   /** Sends one effect. */
   readonly deliver: Deliver<Schema>;
@@ -29,11 +55,24 @@ export interface OwnDestination<Schema = unknown> extends Omit<DeliveryOptions, 
 
 /** A built-in destination, or another object with `deliver` or `deliverBatch`. */
 export interface MadeDestination<Schema = unknown> {
-  /** A Standard Schema for the `json` of its effects. It gives them their type, and `outbox.send` checks them. */
+  /**
+   * A Standard Schema for the `json` of its effects. It gives them their type, and `outbox.send` checks them.
+   *
+   * @remarks
+   * See `OwnDestination.validate` for the check before sending.
+   */
   readonly validate?: Schema;
-  /** How long to keep each effect after it has ended, such as `"30d"`, so that you can read and resend it. Default: it is not kept. */
+  /**
+   * How long to keep each effect after it has ended, such as `"30d"`, so that you can read and resend it. Default: it is not kept.
+   *
+   * @remarks
+   * See `OwnDestination.history` for the details.
+   */
   readonly history?: string | undefined;
-  /** Makes the destination when the relay starts: `() => httpDestination({ url })`. Give options such as `rateLimit` there. */
+  /**
+   * Makes the destination when the relay starts: `() => httpDestination({ url })`. Give options such as `rateLimit`
+   * there. To get many effects in one call, return `{ deliverBatch }`.
+   */
   readonly via: (setup: Setup) => Destination | Promise<Destination>;
 }
 

@@ -148,6 +148,22 @@ export interface Intake {
  * Connects the inbox to a broker. A source only delivers and settles; the run does the rest. It calls, in
  * this order: `start` once, `settle` any number of times, `stop` once (after that, do not call `deliver`),
  * `settle` for what was in flight, `close` once.
+ *
+ * @remarks
+ * If the route has a `format`, read each message with `route.identity`, and set `format: route.identity`. If the route
+ * has a `tenant`, give it to each message, and set `tenant: route.tenant`. Otherwise the consumer does not start. If
+ * several processes share a queue, fetch no more than `intake.room()`.
+ *
+ * The inbox calls `extend` every 10 seconds. It calls `lag` and `backlog` every 15 seconds, and waits 10 seconds for the
+ * answer. Waiting messages are stuck when their queue or partition has made no progress for a minute. Each of these
+ * counts as progress:
+ * - The number of messages falls.
+ * - The `position` changes.
+ * - For a queue: a process acknowledges one of its messages.
+ * - For a partition with `isBeingRead: true`: its process acknowledges any message.
+ *
+ * Set `isBeingRead` for an assigned partition if the process holds unsettled messages from it, or has stopped fetching
+ * because the inbox takes no more.
  */
 export interface Source {
   /** The source's name in logs, metrics and `inbox explain`, such as `kafka:payments`. Retries go to the run with this name, so keep it stable. */

@@ -95,7 +95,18 @@ export interface Events {
     readonly fault: IdFault;
     readonly messages: number;
   };
-  /** A relay has committed that an effect is `sent`, `expired` or `quarantined`. With `isResend`, only a resend has ended, and the effect stays sent. */
+  /**
+   * A relay has committed that an effect is `sent`, `expired` or `quarantined`. With `isResend`, only a resend has ended, and the effect stays sent.
+   *
+   * @remarks
+   * If someone retries a quarantined effect, it ends again, with another event. `mayHaveArrived` is true after a timeout
+   * or a 500, for a sent effect, and for a resend. An effect expires when a relay next takes it, which can be after its
+   * lifetime has ended. If another relay has taken the effect over, only that relay publishes the event.
+   *
+   * There is no event if your code or an operator cancels, replaces or discards the effect, or if a request goes to
+   * quarantine because it repeats an id with another body. The event is not stored. So it is lost if the process dies
+   * just after the commit, or loses the database's answer, and it is not repeated if your listener throws.
+   */
   readonly "effect-ended": {
     readonly destination: string;
     readonly id: string;

@@ -41,13 +41,37 @@ export interface ResendFilter {
   readonly until?: Date | undefined;
 }
 
-/** The limit of a resend. */
+/**
+ * The limit of a resend.
+ *
+ * @remarks
+ * A resend records one decision. The destination's rate limit, retries and circuit breaker apply to it, and a delayed
+ * effect holds up the resend of its key. If you repeat an interrupted resend, the effects that it had reached are sent
+ * once more, and each key keeps its order.
+ *
+ * An effect that was sent stays sent for `cancel`, `replace` and `effectResults`, even if its resend fails. So the
+ * commands that stop a resend answer `already-sent`.
+ *
+ * An erasure does not erase an effect while its resend waits, and says so. If messages share a transaction, an erasure
+ * cannot tell which of them requested an effect with its own id. Name that effect with `--effect`, or search for its id
+ * with `--text`.
+ */
 export interface ResendOptions {
   /** Nothing is queued if more effects would be. Only a dry run can do without it. */
   readonly atMost?: number | undefined;
   /** Counts, and queues nothing. Default false. */
   readonly dryRun?: boolean | undefined;
-  /** Sends the effects that expired unsent instead of the sent ones, with a new lifetime of this many milliseconds. */
+  /**
+   * Sends the effects that expired unsent instead of the sent ones, with a new lifetime of this many milliseconds.
+   *
+   * @remarks
+   * It also takes effects that still wait past their lifetime, but never those that were sent, cancelled, discarded or
+   * erased. If the cleanup has deleted an effect's id, that effect goes last among those of its key.
+   *
+   * Without `until`, the matching effects that have not expired yet get at least the same lifetime, and count as
+   * `extended`. Those that wait for their `delayMs` keep their own. If a relay holds such an effect just as its old
+   * lifetime ends, the effect is still sent, but later effects of its key can go first.
+   */
   readonly renewForMs?: number | undefined;
   /** Called after each part of up to 500 effects, with how many are queued so far, and how many there will be. */
   readonly onProgress?: ((queued: number, matched: number) => void) | undefined;
@@ -57,7 +81,10 @@ export interface ResendOptions {
 export interface ResendPreview {
   /** How many effects can be sent again. */
   readonly matched: number;
-  /** How many more are left out. `waiting`: an earlier resend has queued them. `reused`: a later effect has their id. */
+  /**
+   * How many more are left out. `waiting`: an earlier resend has queued them. `reused`: a later effect has their id.
+   * `erased`: their payload is gone. `expired`: their lifetime has ended since they were sent.
+   */
   readonly leftOut: Readonly<Record<Exclude<ResendAnswer, "queued">, number>>;
   /** How many more are left out because the destination never confirmed them. `expired` includes those that still wait past their lifetime. See `renewForMs`. */
   readonly unsent?: Readonly<Unsent> | undefined;

@@ -23,7 +23,9 @@ export interface EffectInput {
    * the effect is requested, plus `delayMs`.
    */
   readonly time?: Date | undefined;
-  /** Headers to send. */
+  /**
+   * Headers to send. A broker does not get those that it uses itself, such as `CC`, `x-death` and `Nats-…`.
+   */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /** The tenant that it belongs to, or `""` for none. Default: the message's tenant in the handler of a declared consumer, otherwise `""`. */
   readonly tenant?: string | undefined;

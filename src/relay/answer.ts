@@ -60,7 +60,14 @@ function checkNumbers<Kind extends Answer>(answer: Kind): Kind {
   };
 }
 
-/** The destination confirmed the effect. If `result` is a promise, the relay waits for it. A response with an error status is not a confirmation. */
+/**
+ * The destination confirmed the effect. If `result` is a promise, the relay waits for it. A response with an error status is not a confirmation.
+ *
+ * @remarks
+ * A rejected promise is a failed attempt. After a response with an error status, the effect is sent again. With 404, 409
+ * or 410 it goes to quarantine instead, because your function may have meant "done before". To say that, return `sent()`
+ * without the response.
+ */
 export function sent(result?: unknown, status?: number): Sent {
   // It may reject before the relay gets this answer.
   for (const part of [result].flat()) if (part instanceof Promise) part.catch(ignore);
@@ -72,7 +79,10 @@ const blamesEffect = Symbol.for("transactional-inbox.stated-fault");
 /** Whether the answer says itself that the effect is at fault, which is also the default. */
 export const statesOwnFault = (answer: Again): boolean => blamesEffect in answer;
 
-/** Send the effect again later. By default the effect is at fault, and certainly did not arrive. */
+/**
+ * Send the effect again later. By default the effect is at fault, and certainly did not arrive. To report an outage,
+ * pass `{ fault: "destination", ambiguous: true }`.
+ */
 export const again = (error: unknown, how: Partial<Omit<Again, typeof mark | "error">> = {}): Again =>
   checkNumbers({
     [mark]: "again",

@@ -26,6 +26,14 @@ export interface PlainOption {
   /**
    * Sends only the payload and your own headers, not a CloudEvent. The header `content-type: application/json`, which `json` adds,
    * goes only over HTTP and AMQP. To send it elsewhere, spell it `Content-Type`. Default false.
+   *
+   * @remarks
+   * The trace headers of a `traced` handler and of `outbox: { headers }` count as your own.
+   *
+   * Without `plain`, the effect's `key` becomes the attribute `partitionkey`. With a tenant, the attribute `source` is
+   * `tenant|producer`, encoded as a URI reference. Kafka and RabbitMQ get that encoding only with `uriSource`. A
+   * receiving inbox can read such events with `"cloudevents"`, or with `formats.rabbitmq`, `formats.nats` or
+   * `formats.sqs` and the sender's name as `producer`.
    */
   readonly plain?: boolean | undefined;
 }

@@ -20,6 +20,30 @@ export interface DeliveryOptions {
    * When a failed effect is sent again, and when it goes to quarantine: after 20 attempts by default. Attempts do not count while
    * the destination is down. The longest wait is then a minute, or five for one of several recipients. `maxElapsedMs` holds even then: set it below the time for which
    * the destination remembers idempotency keys.
+   *
+   * @remarks
+   * A backoff is kept in PostgreSQL with the failures that led to it, for each destination and recipient. So a restarted
+   * relay and the next scheduled call continue from there. Other relays learn of a `Retry-After` or a `pauseMs` in about
+   * a second. To end a backoff, press "Try now" in the console, or use `inbox waiting --retry-now`. With many schemas, a
+   * backoff that the destination asked for holds for all of them, so end it in the default schema.
+   *
+   * If only the effects of up to three tenants fail, and another tenant's effect has succeeded in the last minute, the
+   * relay only limits their retries.
+   *
+   * Many bad effects, such as 300 emails with a broken template, look like an outage at first. After a 500, or an error
+   * that your function threw, the relay searches for an effect that succeeds. It tries the 2 newest effects that have
+   * not failed, then 4 more, then 8 more, at most three seconds apart. A good email among the 300 goes out in about half
+   * a minute. In a real outage, this search tries every waiting effect once, unless you return `again(error, { fault:
+   * "destination", ambiguous: true })`.
+   *
+   * A timeout, a 403 or a 429 uses up an attempt only if it is the first failure after a success. So such effects can be
+   * tried more often than `maxAttempts` says. Unless you set `maxAttempts`, a 429, a refused connection and the timeouts
+   * of several effects use up none, so only `maxElapsedMs` or a lifetime ends them. A 429 with a stated `fault:
+   * "effect"` does use one.
+   *
+   * After five different effects in a row get a timeout or a 403, the relay tries one effect at a time, with pauses of
+   * up to a minute. It prefers the effect that has failed least often. If ten bad effects come before a good one, the
+   * good effect waits for several minutes.
    */
   readonly retry?: Omit<RetryOptions, "maxOutageMs"> | undefined;
   /**

@@ -44,7 +44,17 @@ export function fitTrace<Message>(effect: Effect, build: (effect: Effect) => Mes
   }
 }
 
-/** Sends an effect, with fewer trace headers each time that the answer is `overLimit`. */
+/**
+ * Sends an effect, with fewer trace headers each time that the answer is `overLimit`.
+ *
+ * It sends up to four more times within one attempt, and a rate limit does not count those requests. Trace headers are
+ * known by name, even if the user has set them, and other headers stay. The limits are:
+ * - SQS: ten attributes, and the queue's message size.
+ * - Pub/Sub: 100 attributes, 1,024 bytes for each value, and the message size.
+ * - RabbitMQ: 64 KiB of headers, or the connection's `frameMax` if that is lower.
+ * - NATS and Kafka: the size that the server, stream or topic accepts.
+ * - HTTP: the server responds with 431. A 400 or 413 counts too if the trace headers exceed 4 KiB.
+ */
 export async function sendFitting(
   effect: Effect,
   send: (effect: Effect) => Promise<Answer>,

@@ -21,5 +21,10 @@ export const relayLimits: RelayLimits = Object.freeze({
   holdAtOnce: 2_000,
 });
 
-/** The limits of a declared consumer's relay. It finds an effect of another process within half a second. */
+/**
+ * The limits of a declared consumer's relay. It finds an effect of another process within half a second.
+ *
+ * A handler's effect wakes the relay of its own process. A retry or a delayed effect may also wait up to half a second.
+ * While effects keep coming, the relay gathers them for up to 100 ms.
+ */
 export const declaredLimits: RelayLimits = Object.freeze({ ...relayLimits, quietPollMs: 460, gatherMs: 100 });

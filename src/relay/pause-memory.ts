@@ -34,7 +34,14 @@ interface InSchema {
   readonly operator: OperatorPause;
 }
 
-/** Keeps the pauses of one destination in PostgreSQL, for the next scheduled call, a restart, and other relays. */
+/**
+ * Keeps the pauses of one destination in PostgreSQL, for the next scheduled call, a restart, and other relays.
+ *
+ * A relay that sends successfully does not stop because another relay fails, which may have a wrong password. A new
+ * relay first reads the stored pauses. If that fails for another reason than an outage, it warns, and sends without
+ * them. With many schemas, a pause that the destination asked for is stored in the default schema. If reading that
+ * schema fails or takes more than two seconds, the other schemas send without the pause.
+ */
 export class PauseMemory {
   readonly #parts: PauseMemoryParts;
   readonly #ofSchema: BreakerMemory;

@@ -6,6 +6,9 @@ export const digestId = ({ digest }: Pick<Effect, "digest">): string => `sha256-
 /**
  * The id by which the other side recognizes an effect: its own id if that fits, and its digest otherwise. Two tenants may use the
  * same id, so an effect of a tenant always has its digest. Of two producers with the same id, the second has its digest.
+ *
+ * The relay logs a warning with the id before it sends that second effect. The effects of a replay such as `billing#fix`
+ * count as effects of `billing`.
  */
 export const wireId = (
   effect: Pick<Effect, "id" | "tenant" | "digest" | "sharesId">,

@@ -21,7 +21,10 @@ export interface NdjsonOptions {
   readonly tenant?: string | undefined;
   /** The longest line, in bytes. Longer ones are rejected as `too-large`, with their first 64 KiB. Default 16 MiB. */
   readonly maxLineBytes?: number | undefined;
-  /** Remembers how far a file was processed. Default: every run starts at the beginning. */
+  /**
+   * Remembers how far a file was processed. It does not work for a stream such as stdin. Default: every run starts at
+   * the beginning.
+   */
   readonly checkpoints?: CheckpointStore | undefined;
   /** Called with notices for people, for example that a run continues in the middle of a file. */
   readonly onNotice?: ((text: string) => void) | undefined;

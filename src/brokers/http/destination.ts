@@ -21,6 +21,20 @@ import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
 import { warnOfNames } from "../../options/known-options.ts";
 
+/**
+ * A failed attempt is `ambiguous`, except after 307, 308, 401, 403, 407, 408, 421, 423, 425, 429, and 503 with
+ * `Retry-After`. The relay follows 307 and 308 up to three times, never from https to http, and judges the last
+ * response.
+ *
+ * @remarks
+ * The payload is the body, and the CloudEvent's attributes are `ce-…` headers. `ce-id` has the effect's own id, even if
+ * `Idempotency-Key` has its digest. The history and the console also find an effect by that key or by its `webhook-id`.
+ * `User-Agent` is `transactional-inbox`, unless `headers` sets another.
+ *
+ * With other statuses than 429 and 503, `Retry-After` delays only this effect, by at most a day. These rules also hold
+ * if `url` is a function, so one 404 holds up a customer's key until someone decides. `webhookDestination` has rules for
+ * customers.
+ */
 export interface HttpDestinationOptions extends DeliveryOptions {
   /**
    * Where to send requests. If a function chooses the URL of each effect, every recipient is paused on its own, gets a sixteenth
@@ -31,6 +45,19 @@ export interface HttpDestinationOptions extends DeliveryOptions {
   /**
    * Names who gets an effect, for pauses and the log. Set it if customers share a host and are not tenants. Default: the host and
    * the tenant if `url` is a function, or only the tenant if that function is async.
+   *
+   * @remarks
+   * A fixed `url` is one recipient. With `endpoint` or an async `url`, all effects without a tenant share one recipient,
+   * and the process warns with the code `INBOX_ONE_RECIPIENT`.
+   *
+   * All hanging recipients together use at most half of the calls. If a recipient with a large backlog goes down, the
+   * others can be delayed for a moment. The relay obeys `Retry-After` for up to a day, or for five minutes if the effect
+   * has neither a tenant nor this option. With `httpDestination`, attempts stop counting only after five different
+   * effects have failed, so a quiet recipient's effect can use up its 20 attempts.
+   *
+   * After a minute, `inbox doctor`, `inbox status` and the console say that the recipient is down, and its effects count
+   * as stuck. They name its tenant, or else one of its effects. The host and this function's result may hold a secret,
+   * so they are logged but not stored.
    */
   readonly recipientOf?: ((effect: Effect) => string) | undefined;
   /** The method of each request. Default POST. */
@@ -61,7 +88,12 @@ export interface HttpDestinationOptions extends DeliveryOptions {
    * the authorities that Node trusts.
    */
   readonly tls?: HttpClientOptions["tls"];
-  /** Interprets a response. If it returns `undefined`, the built-in rules apply. */
+  /**
+   * Interprets a response. If it returns `undefined`, the built-in rules apply. To accept a 404 or 410, return `sent()`.
+   *
+   * @remarks
+   * Without it, a 2xx counts as sent even if its body is still open at the timeout.
+   */
   readonly judge?: ((answer: HttpAnswer, effect: Effect) => Answer | undefined) | undefined;
 }
 

@@ -23,7 +23,15 @@ type Found = WebhookEndpoint | null | undefined;
 
 /** The options of `webhookDestination`. */
 export interface WebhookDestinationOptions extends Omit<HttpDestinationOptions, "url" | "secret"> {
-  /** Looks up the endpoint of an effect, once for each attempt. If it returns nothing, the effect ends unsent. If it throws, the effect is tried again. */
+  /**
+   * Looks up the endpoint of an effect, once for each attempt. If it returns nothing, the effect ends unsent. If it
+   * throws, the effect is tried again. A `PermanentError`, or an invalid URL or secret, sends the effect to quarantine.
+   *
+   * @remarks
+   * If it takes more than half of `timeoutMs`, the effect is tried again. After a 410, or if it returns nothing, the
+   * history says `discarded`, and the event `effect-ended` says `expired`. `inbox history resend --renew` skips such an
+   * effect.
+   */
   readonly endpoint: (effect: Effect) => Found | PromiseLike<Found>;
   /** How long one attempt may take, in milliseconds. `endpoint` may use half of that. Default 20,000. */
   readonly timeoutMs?: HttpDestinationOptions["timeoutMs"];

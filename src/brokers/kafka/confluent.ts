@@ -22,8 +22,23 @@ const starts: ReadonlyMap<unknown, KafkaClient["startsAt"]> = new Map([
 ]);
 
 /**
- * Uses `@confluentinc/kafka-javascript`. `config` is the configuration of librdkafka. Unless it sets `auto.offset.reset`, a
- * new group starts at the first record. Throws `invalid-option`.
+ * Uses `@confluentinc/kafka-javascript`. `config` is the configuration of librdkafka. Unless it sets
+ * `auto.offset.reset`, a new group starts at the first record. To let processes keep their partitions during a
+ * rebalance, set `partition.assignment.strategy: "cooperative-sticky"`. Throws `invalid-option`.
+ *
+ * @remarks
+ * To switch a running group to that strategy, deploy twice: first list both the old and the new strategy, and then only
+ * the new strategy.
+ *
+ * The settings that the inbox must control itself are refused. The client fetches up to 16 MiB ahead
+ * (`queued.max.messages.kbytes`), and looks for new partitions every 10 seconds (`topic.metadata.refresh.interval.ms`).
+ *
+ * With `group.protocol=consumer`, Kafka keeps a `group.instance.id` reserved for a killed process, so its replacement
+ * fails to join. To measure the wait after a kill, run `npm run bench -- after-crash` in a clone of this library's
+ * repository.
+ *
+ * An added partition can stay unread if the members of a group read different topics, and the broker answers slowly just
+ * after you have added it. Its records are kept, and show as stuck after a minute. Restart one process of the group.
  */
 export function confluent(module: ConfluentModule, config: ConfluentConfig): KafkaClient {
   if (typeof module?.KafkaConsumer !== "function") {

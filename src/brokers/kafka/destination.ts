@@ -34,6 +34,10 @@ const overheadBytes = 80;
 /**
  * Sends effects to Kafka in batches, as CloudEvents with the effect's key as the record's key. An effect is sent when all
  * replicas in sync have confirmed it. Throws `invalid-option`.
+ *
+ * @remarks
+ * The key chooses the partition with the hash `murmur2`. If your function for `topic` returns a name that does not
+ * exist, the effect is tried again later. An effect that is too large goes to quarantine.
  */
 export function kafkaDestination(options: KafkaDestinationOptions): Destination {
   warnOfNames("kafkaDestination: ", options, {

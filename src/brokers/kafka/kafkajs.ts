@@ -31,7 +31,12 @@ export type KafkajsConfig = Readonly<Record<string, unknown>>;
 export interface KafkajsOptions {
   /** Whether a new group starts at the first record, or only with new ones. Default true. */
   readonly fromBeginning?: boolean | undefined;
-  /** The configuration for `kafka.consumer(...)`, without `groupId`: `sessionTimeout`, `heartbeatInterval`, `maxBytes`, … */
+  /**
+   * The configuration for `kafka.consumer(...)`, without `groupId`: `sessionTimeout`, `heartbeatInterval`, `maxBytes`, …
+   * One fetch returns up to 4 MiB (`maxBytes`), and new partitions are found within 10 seconds (`metadataMaxAge`). Do
+   * not set `partitionAssigners`: the member that assigns partitions may then skip topics that it does not read, and
+   * those show as stuck.
+   */
   readonly consumer?: Readonly<Record<string, unknown>> | undefined;
 }
 
@@ -45,7 +50,14 @@ const configTimeoutMs = 10_000;
 // How long to wait for brokers when disconnecting.
 const leaveMs = 5_000;
 
-/** Uses `kafkajs`. `Kafka` is its class. Throws `invalid-option`. */
+/**
+ * Uses `kafkajs`. `Kafka` is its class. Throws `invalid-option`.
+ *
+ * @remarks
+ * kafkajs notices a broker that hangs only after its `requestTimeout`, 30 seconds by default. If producers use LZ4,
+ * Snappy or ZSTD without a registered codec, the service stops at the first such batch. A `socketFactory` must return a
+ * normal Node.js socket, because the inbox watches the socket.
+ */
 export function kafkajs(
   Kafka: KafkajsKafka,
   config: KafkajsConfig,

@@ -39,6 +39,22 @@ export interface KafkaSource extends Source {
 /**
  * Reads records of Kafka topics as a member of a consumer group. It commits the offset of the first record that is not
  * settled. Throws `invalid-option`. `start` rejects with `source-failed` if no broker answers or a topic does not exist.
+ *
+ * @remarks
+ * The client keeps polling during a slow handler. Other records of the partition continue, up to 100,000 records past
+ * the slow one. The route's `maxInHand` and `maxInHandBytes` limit the records in memory.
+ *
+ * The committed offset is normally about a second behind, but a slow record holds it back. When a partition moves to
+ * another process, the old process gets 15 seconds to finish the messages that it has begun, and commits their offsets.
+ * If one broker hangs, reading continues once other brokers take over.
+ *
+ * If routes with one `groupId` read different topics, each topic's partitions are shared out among the processes that
+ * read that topic. The source looks for new partitions every 10 seconds.
+ *
+ * With `protect: offsets()`, a message's id is `TOPIC-ID/PARTITION/OFFSET`, and its producer is the topic. The source
+ * still commits the group's offsets to Kafka, but only for your monitoring. A process whose partition another group has
+ * taken over stands still even after that group stops. After you have confirmed a `log-changed`, the source reads a new
+ * topic from its start, or one partition from the offset that `accept` names.
  */
 export function kafka(options: KafkaOptions): KafkaSource {
   warnOfNames("kafka: ", options, {

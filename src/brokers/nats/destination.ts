@@ -42,6 +42,14 @@ export interface NatsConnectingOptions<Headers extends NatsHeaders = NatsHeaders
 /**
  * Publishes effects to a JetStream stream as CloudEvents. An effect is sent when a stream has stored it, now or by an
  * earlier attempt. Its digest becomes the `Nats-Msg-Id`. Default `concurrency`: 256. Throws `invalid-option`.
+ *
+ * @remarks
+ * A stream drops a message whose `Nats-Msg-Id` it has seen, even from another sender. Two senders might choose the same
+ * id, so the header has the digest. With `plain`, that header is still sent, and so is `Nats-Expected-Stream` if you set
+ * `stream`.
+ *
+ * If your function for `subject` returns a subject that no stream takes, the effect is tried again later. A stream with
+ * interest retention drops events that no consumer wants. An effect that is too large goes to quarantine.
  */
 export function natsDestination<Headers extends NatsHeaders>(
   options: NatsDestinationOptions<Headers> | NatsConnectingOptions<Headers>,

@@ -16,8 +16,8 @@ export type NatsOptions = SourceIdentity & {
   /** The tenant of all messages. Default: none. */
   readonly tenant?: string | undefined;
   /**
-   * Messages with the same key are handled in order: `"subject"`, a header, or a function. Default: the key that the format
-   * finds.
+   * Messages with the same key are handled in order: `"subject"`, a header, or a function. Prefer the format's
+   * `keyHeader` or `keyPath`, because replays and the test kit go by the format. Default: the key that the format finds.
    */
   readonly key?: KeyOption<"subject", NatsMessage> | undefined;
 };

@@ -29,6 +29,9 @@ export interface NatsSource extends Source {
 /**
  * Takes messages from a durable JetStream pull consumer. Throws `invalid-option`. `start` rejects with `source-failed` if
  * the consumer does not exist or has no explicit acknowledgement.
+ *
+ * @remarks
+ * A message that goes to quarantine gets `term`, which stops further deliveries.
  */
 export function nats(options: NatsOptions): NatsSource {
   warnOfNames("nats: ", options, {

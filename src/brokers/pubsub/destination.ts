@@ -40,6 +40,13 @@ const maxRequestBytes = 9_000_000;
 /**
  * Publishes effects to a topic of Google Pub/Sub as CloudEvents. The key of an effect is its ordering key. After a failure, no
  * later effect with this key is published before the failed one. Throws `invalid-option`.
+ *
+ * @remarks
+ * The effect's headers become attributes, except `id` and names that begin with `goog`, a prefix that Pub/Sub reserves.
+ * An effect goes to quarantine if it has more than 10 MB, more than 100 attributes, or an attribute of more than 1,024
+ * bytes.
+ *
+ * With `plain`, the ordering key is still sent. Pub/Sub's own message id changes when the relay sends an effect again.
  */
 export function pubsubDestination(options: PubsubDestinationOptions): Destination {
   warnOfNames("pubsubDestination: ", options, {

@@ -39,6 +39,25 @@ const maxBodyBytes = 16 * 1_048_576;
 /**
  * Receives the messages of a push subscription of Google Pub/Sub. A request without a valid token gets 401, and nothing is stored.
  * Throws `invalid-option`.
+ *
+ * @remarks
+ * Google's library checks the token's signature, expiry and audience. The receiver also checks the service account,
+ * because any Google account can get a token for your audience. Pub/Sub takes 204 and 202 as an acknowledgement. If the
+ * consumer is paused, or Google's certificates are unavailable, the status is 503.
+ *
+ * With a dead-letter topic, Pub/Sub counts refusals that use up none of the inbox's attempts: a pause, a bad deployment,
+ * a busy key, or `retryIn`. From the third delivery, the receiver stores such a message instead, and responds with 202.
+ * From the eighth, it stores every message, because the message may be crashing your process, which the worker then
+ * finds out. The receiver warns if it cannot store a message, or if it refuses an unwrapped request that does not tell
+ * how often it was delivered.
+ *
+ * Later messages with the same ordering key wait behind a stored message, in every process, unless the route has `order:
+ * "skip"`. They also wait behind a failed message that goes to quarantine.
+ *
+ * An unreadable message goes to quarantine as `malformed`. A wrapped message of over 3 MB is too large to be kept whole,
+ * so `inbox quarantine retry` cannot read it again. Supply the payload with `inbox quarantine repair`.
+ *
+ * The receiver does not use Pub/Sub's publish time as the message's time.
  */
 export function pubsubPush<Data, Db>(options: PubsubPushOptions<Data, Db>): HttpReceiver {
   warnOfNames("pubsubPush: ", options, {

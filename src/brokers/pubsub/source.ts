@@ -37,6 +37,20 @@ const unreachable =
 /**
  * Takes messages from a pull subscription of Google Pub/Sub. Throws `invalid-option`. The run ends with `missing-package` without
  * `@google-cloud/pubsub`, and with `source-failed` if the subscription does not exist, cannot be reached, or may not be read.
+ *
+ * @remarks
+ * At startup, Pub/Sub must respond within 10 seconds. Later, the source retries a missing subscription or role for a
+ * minute, and network errors forever. Without `roles/pubsub.viewer` it works, but warns that it cannot check the
+ * subscription's settings.
+ *
+ * The source uses the `Pull` call, not a stream. So replicas share a backlog, and the client's `flowControl` has no
+ * effect.
+ *
+ * After a pause, a restart or a crash, Pub/Sub delivers the unacknowledged messages again. Google's documentation
+ * promises their original order for each ordering key, and the inbox relies on that.
+ *
+ * Pub/Sub's "exactly-once delivery" does not replace the inbox: a process can still die between its commit and its
+ * acknowledgement.
  */
 export function pubsub(options: PubsubOptions): PubsubSource {
   warnOfNames("pubsub: ", options, {

@@ -32,11 +32,19 @@ export interface RabbitmqDestinationOptions extends SourceOption, PlainOption, D
   /**
    * With `exchange`: whether a queue must take each message. Set it to false for events that may have no subscriber. The broker
    * then drops such an event, and it counts as sent. Default true.
+   *
+   * @remarks
+   * If it is true, and the exchange and the routing key are fixed, a missing binding makes the relay back off instead of
+   * sending effects to quarantine. A missing exchange is always an error. With `queue`, this option is ignored with a
+   * warning.
    */
   readonly mandatory?: boolean | undefined;
   /**
    * AMQP properties, or a function that returns them for each effect: `correlationId`, `replyTo`, `priority`, `expiration` in
    * milliseconds, `appId`, `contentEncoding` and `messageId`. Default: none.
+   *
+   * @remarks
+   * If the function throws or returns a wrong value, the effect goes to quarantine.
    */
   readonly properties?: RabbitmqProperties | ((effect: Effect) => RabbitmqProperties) | undefined;
 }
@@ -45,6 +53,10 @@ export interface RabbitmqDestinationOptions extends SourceOption, PlainOption, D
  * Publishes effects to RabbitMQ as CloudEvents, with the effect's id as `message_id`. An effect is sent when the broker has
  * confirmed it. An effect that chose a missing exchange or queue is refused. If a fixed one is missing, the destination
  * is paused. Default `concurrency`: 256. Throws `invalid-option`.
+ *
+ * @remarks
+ * The relay also backs off while a permission is missing. An effect that is too large goes to quarantine. With `plain`,
+ * messages are still persistent, and keep their content type.
  */
 export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destination {
   warnOfNames("rabbitmqDestination: ", options, {

@@ -2,7 +2,11 @@ import { errorToLog } from "../../message/error-text.ts";
 import { describeQueue, type Management, type QueueDescription } from "./management.ts";
 import type { RabbitmqSettings } from "./rabbitmq-options.ts";
 
-/** Settings of the queue that decide whether the broker drops messages. AMQP does not tell them. */
+/**
+ * Settings of the queue that decide whether the broker drops messages. AMQP does not tell them. Without `type` and
+ * `expires`, the source learns them through harmless requests, which the broker refuses and logs as
+ * `PRECONDITION_FAILED`. Without the `configure` permission, it cannot learn the expiry, and warns at each pause.
+ */
 export interface QueueFacts {
   /** The queue's type. */
   readonly type?: "classic" | "quorum" | "stream" | undefined;

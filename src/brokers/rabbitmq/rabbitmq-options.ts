@@ -23,8 +23,8 @@ export type RabbitmqOptions = SourceIdentity & {
   /** The tenant of all messages. Default: none. */
   readonly tenant?: string | undefined;
   /**
-   * Messages with the same key are handled in order: `"routing-key"`, a header, or a function. Default: the key that the
-   * format finds.
+   * Messages with the same key are handled in order: `"routing-key"`, a header, or a function. Prefer the format's
+   * `keyHeader` or `keyPath`, because replays and the test kit go by the format. Default: the key that the format finds.
    */
   readonly key?: KeyOption<"routing-key", AmqpMessage> | undefined;
   /**

@@ -33,6 +33,14 @@ export interface RabbitmqSource extends Source {
 /**
  * Takes messages from one RabbitMQ queue with `amqplib`, and connects again whenever the channel or the connection is lost.
  * Throws `invalid-option`. `start` rejects with `source-failed` if the broker cannot be reached or the queue does not exist.
+ *
+ * @remarks
+ * What the source does during a pause depends on the broker and the queue:
+ * - On RabbitMQ 3, it stays subscribed, and gets no message.
+ * - On RabbitMQ 4, it holds one message of a classic queue, which is handled first after the pause.
+ * - It also holds one message of a quorum queue that expires. RabbitMQ counts another delivery of that message at each
+ *   restart, and each time that `consumer_timeout` passes.
+ * - It unsubscribes from any other quorum queue.
  */
 export function rabbitmq(options: RabbitmqOptions): RabbitmqSource {
   warnOfNames("rabbitmq: ", options, {

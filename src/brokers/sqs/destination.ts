@@ -39,6 +39,10 @@ const mostEntries = 10;
 /**
  * Sends effects to an SQS queue as CloudEvents, up to ten with one request. An effect is sent when SQS confirms it. Of each
  * key, one message is sent at a time. Throws `invalid-option`.
+ *
+ * @remarks
+ * In a FIFO queue, the effect's key is the message group, and its digest is the deduplication id, also with `plain`. An
+ * effect that is too large goes to quarantine.
  */
 export function sqsDestination(options: SqsDestinationOptions): Destination {
   warnOfNames("sqsDestination: ", options, {

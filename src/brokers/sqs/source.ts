@@ -23,6 +23,15 @@ const fewDeliveries = 10;
 /**
  * Takes messages from a standard or FIFO queue. Throws `invalid-option`. `start` rejects with `missing-package` without
  * `@aws-sdk/client-sqs`, and with `source-failed` if the queue does not exist or cannot be reached.
+ *
+ * @remarks
+ * An idle process makes 30 requests a minute. Each poll lasts only two seconds, so that the service stops quickly. The
+ * source retries after network errors and throttling, but wrong credentials at the start stop the service.
+ *
+ * If the AWS SDK throws, the inbox logs only the error's name, because the error's text can contain a signed request.
+ *
+ * A message whose id is only SQS's own `MessageId` gets the header `inbox-id-rule: transport-only`, and the source logs
+ * a warning.
  */
 export function sqs(options: SqsSourceOptions): SqsSource {
   warnOfNames("sqs: ", options, {

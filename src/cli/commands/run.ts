@@ -62,6 +62,25 @@ In a directory, and with edifact, x12 and as4, each file is one document.
 Documents that were already processed are skipped. A Google Pub/Sub subscription
 is read until you stop the command.
 
+Besides a JSON message on each line, a file can hold:
+
+  - a JSON array, a series of pretty-printed objects, or a list from the API of
+    Stripe, with up to 10,000 messages. For more, or for stdin, put each message
+    on its own line first: jq -c '.[]' FILE
+  - messages with headers: {"headers": {...}, "key": "...", "body": "..."}
+  - a Lambda event, or the output of "aws sqs receive-message" or "kcat -J"
+  - the output of "inbox quarantine list --bodies"
+
+Compressed files and UTF-16 are refused. A line or a document over its size
+limit goes to quarantine. The files of a directory are read in the order of
+their names, without subdirectories, links and hidden files.
+
+For a consumer, the module alone says how messages are read and handled. Flags
+such as --id-path or --lanes are refused with exit code 2, and so is a --schema,
+--consumer or --tenant that differs from the module. If you move from a handler
+to a route after ids have been deleted, the file is not read again. Give the
+command only the new lines, or add --no-resume.
+
 Examples:
   $ inbox run consumer.ts
   $ inbox run consumer.ts --drain 10s

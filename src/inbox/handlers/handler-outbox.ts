@@ -36,14 +36,35 @@ export interface HandlerOutbox extends Added<HandlerChanges> {
   /**
    * Asks for an effect and returns its id. Throws `invalid-effect`. If the id was used before with another
    * payload, the message is rejected (`effect-conflict`).
+   *
+   * @remarks
+   * In `handleBatch`, it throws `invalid-effect` unless you pass `tenant`, if any message of the batch has a tenant.
    */
   send(effect: ToDestination<HandlerEffect>): string;
 }
 
 interface HandlerChanges {
-  /** Cancels an effect that has not been sent, and says whether that came in time. Await it, like a query. */
+  /**
+   * Cancels an effect that has not been sent, and says whether that came in time. Await it, like a query.
+   *
+   * @remarks
+   * No attempt begins more than a second after the cancellation has committed, and later effects with the same key
+   * continue. If the effect was requested under another producer's name, pass that `producer`. After `unknown`, the
+   * outbox looks for the id under other tenants and producers, and logs a warning if it finds the id. That search is not
+   * exhaustive.
+   *
+   * At `repeatable read` and `serializable`, cancelling an effect that is due can fail with SQLSTATE 40001. The inbox
+   * then runs the handler again. If the transaction is your own, retry it.
+   */
   cancel(effect: EffectTarget): Promise<CancelAnswer>;
-  /** Gives the effect with this id another body and delay, unless it may have been sent. Await it, like a query. */
+  /**
+   * Gives the effect with this id another body and delay, unless it may have been sent. Await it, like a query.
+   *
+   * @remarks
+   * It also replaces the type, the headers and the lifetime. The effect keeps its id, its key, and its place among the
+   * effects with that key. If your code repeats the original `send` afterwards, that call does nothing, and causes no
+   * `effect-conflict`.
+   */
   replace(effect: ToDestination<EffectInput>): Promise<ReplaceAnswer>;
 }
 
