@@ -16,8 +16,8 @@ import { service } from "../support/services/service.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import type { TestDatabase } from "../support/postgres.ts";
-import { exampleDatabase, examplesOf, runExample, stoppedAfter } from "../support/run-example.ts";
-import { brokerModule, brokerService, confluentService, withModule } from "./documented-programs.ts";
+import { exampleDatabase, runExample, stoppedAfter } from "../support/run-example.ts";
+import { brokerService, confluentService, exampleFile, withModule } from "./documented-programs.ts";
 import { testTopic } from "./kafka/support.ts";
 import { streamAt } from "./nats/support.ts";
 import { queueAt } from "./rabbitmq/support.ts";
@@ -27,15 +27,11 @@ import { testQueue } from "./sqs/support.ts";
 // never applied e2. The broker gives both up.
 
 // For all but NATS, the page says to use the program of docs/brokers.md.
-// The NATS route loses its source, which would take the messages before the server gives them up.
-const withoutSource = brokerModule("nats")
-  .replaceAll(/^import .*nats.*\n/gm, "")
-  .replace(/async source.*?\n {2}},/s, "");
 const examples = [
   brokerService("rabbitmq"),
   brokerService("sqs"),
   confluentService(),
-  withModule(examplesOf("docs/sources/dead-letters.md")[0]!, withoutSource),
+  withModule(exampleFile("nats-dead-letters/main.ts"), exampleFile("nats-dead-letters/accounting.ts")),
 ];
 const [rabbitmq = "", sqs = "", kafka = "", nats = ""] = examples;
 const payment = (eventId: string): string => JSON.stringify({ eventId, account: "a", amount: 5 });

@@ -1,8 +1,14 @@
-// docs/brokers.md has one consumer, and a route for each broker. Other pages show only what differs from these.
+// docs/brokers.md has one consumer, and each broker's page begins with its route. Other blocks show only what differs from these.
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
 import { examplesOf } from "../support/run-example.ts";
 
-const [consumer = "", ...routes] = examplesOf("docs/brokers.md");
+const [consumer = ""] = examplesOf("docs/brokers.md");
+
+/** Returns the text of a program under examples/. */
+export const exampleFile = (path: string): string =>
+  readFileSync(resolve(import.meta.dirname, "../../examples", path), "utf8");
 
 type Broker = "rabbitmq" | "kafka" | "nats" | "sqs" | "pubsub";
 
@@ -15,9 +21,7 @@ export function consumerWith(route: string): string {
 
 /** Returns the module of a broker's consumer. */
 export const brokerModule = (broker: Broker): string =>
-  broker === "rabbitmq"
-    ? consumer
-    : consumerWith(routes.find((route) => route.includes(`"transactional-inbox/${broker}"`))!);
+  broker === "rabbitmq" ? consumer : consumerWith(examplesOf(`docs/sources/${broker}.md`)[0]!);
 
 /** Puts a module in place of the line with which an example imports its default export. */
 export const withModule = (example: string, module: string): string =>
@@ -38,7 +42,7 @@ export const brokerService = (broker: Broker): string =>
 
 /** Returns Kafka's service with the changed lines of docs/sources/kafka.md. */
 export function confluentService(): string {
-  const [imports = "", client = ""] = examplesOf("docs/sources/kafka.md")[0]!.split("// in kafka():\n");
+  const [imports = "", client = ""] = examplesOf("docs/sources/kafka.md")[1]!.split("// in kafka():\n");
   return (
     imports +
     brokerService("kafka")

@@ -3,18 +3,12 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import test from "node:test";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
-import {
-  exampleDatabase,
-  examplesOf,
-  inlineCodeOf,
-  runExample,
-  stoppedAfter,
-} from "../support/run-example.ts";
-import { brokerService } from "./documented-programs.ts";
+import { exampleDatabase, inlineCodeOf, runExample, stoppedAfter } from "../support/run-example.ts";
+import { brokerService, exampleFile } from "./documented-programs.ts";
 
 const page = "docs/sources/writing-a-source.md";
 const source =
-  examplesOf(page)[0]! +
+  exampleFile("recipes/http-queue.ts") +
   brokerService("rabbitmq").replace(/source: .*?format: [^\n]*/s, `${inlineCodeOf(page, "source:")},`);
 
 interface Call {

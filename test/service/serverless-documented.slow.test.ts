@@ -5,7 +5,7 @@ import { exampleDatabase, examplesOf, runExample } from "../support/run-example.
 import { brokerModule, withModule } from "../brokers/documented-programs.ts";
 
 const lambda =
-  withModule(examplesOf("docs/sources/sqs.md")[0]!, brokerModule("sqs")) +
+  withModule(examplesOf("docs/sources/sqs.md")[1]!, brokerModule("sqs")) +
   examplesOf("docs/advanced/serverless.md")[0]!;
 
 test("the scheduled function of docs/advanced/serverless.md applies a message of sqsLambda that an operator has retried", async (t) => {

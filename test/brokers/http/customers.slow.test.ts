@@ -12,6 +12,7 @@ import { testOutbox } from "../../outbox/support.ts";
 import { effect, networkError, startRelay, taken, until } from "../../relay/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { exampleDatabase, examplesOf, runExample } from "../../support/run-example.ts";
+import { exampleFile } from "../documented-programs.ts";
 
 const secretOf = (tenant: string): string => `whsec_${Buffer.alloc(24, tenant).toString("base64")}`;
 const never = () => new Promise<string>(() => undefined);
@@ -162,7 +163,7 @@ test("the recipe of docs/advanced/destinations.md stores a charge's id once, alt
   const { url, seen } = await receiver(t);
   const database = await exampleDatabase(t);
   await database.pool.query("create table orders as select 'o1' as id, '' as charge");
-  const recipe = examplesOf("docs/advanced/destinations.md").find((text) => text.includes("chargeCard"))!;
+  const recipe = exampleFile("recipes/charge-card.ts");
   const failingOnce = recipe
     .replace("return sent(", 'if (effect.attempt === 1) throw new Error("cut off"); isSent = true; $&')
     .replace("charge = $2", () => "charge = charge || $2");

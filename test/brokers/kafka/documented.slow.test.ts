@@ -38,7 +38,7 @@ test("the process of docs/sources/kafka.md applies a payment once, as it says", 
   await assertCommitted(at, 2);
 });
 
-test("the source of docs/brokers.md with kafkajs applies a record, and writes no error when it is stopped", async (t) => {
+test("the source of docs/sources/kafka.md with kafkajs applies a record, and writes no error when it is stopped", async (t) => {
   const at = await testTopic(t);
   if (at === undefined) return;
   const database = await exampleDatabase(t);

@@ -20,7 +20,7 @@ import {
   runExample,
   stoppedAfter,
 } from "../../support/run-example.ts";
-import { brokerService, consumerWith } from "../documented-programs.ts";
+import { brokerService, consumerWith, exampleFile } from "../documented-programs.ts";
 import { until } from "../../support/wait.ts";
 import { payment, testTopic } from "./support.ts";
 
@@ -92,7 +92,7 @@ test("the recipe for Cloud Storage applies each event once, whatever its message
     event("OBJECT_DELETE", "3"),
   ];
   await topic.publish([...events, ...events]);
-  const recipe = examplesOf("docs/sources/pubsub.md")[0]!;
+  const recipe = exampleFile("recipes/cloud-storage.ts");
   const program = `
     const { PubSub } = await import("@google-cloud/pubsub");
     const { default: pg } = await import("pg");
@@ -223,7 +223,8 @@ test("inbox run reads a subscription until it is stopped", async (t) => {
 });
 
 test("the examples of docs/sources/pubsub.md compile, and the first applies a payment once", async (t) => {
-  const [storage = "", push = "", publish = ""] = examplesOf("docs/sources/pubsub.md");
+  const [, push = "", publish = ""] = examplesOf("docs/sources/pubsub.md");
+  const storage = exampleFile("recipes/cloud-storage.ts");
   const examples = [brokerService("pubsub"), storage, consumerWith(push), publish];
   assert.deepEqual(compileErrors(examples), []);
   const topic = await testTopic(t);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { exampleDatabase, examplesOf, stoppedAfter, runExample } from "../../support/run-example.ts";
-import { brokerService } from "../documented-programs.ts";
+import { exampleDatabase, stoppedAfter, runExample } from "../../support/run-example.ts";
+import { brokerService, exampleFile } from "../documented-programs.ts";
 import { testQueue } from "./support.ts";
 
 const process_ = brokerService("rabbitmq");
@@ -39,8 +39,7 @@ test("the topic exchange of docs/brokers.md chooses handlers by the routing key,
     admin.publish(exchange, `order.${type}`, body, { messageId: type });
   }
   await admin.waitForConfirms();
-  const service = examplesOf("docs/brokers.md")
-    .at(-1)!
+  const service = exampleFile("recipes/topic-exchange.ts")
     .replace('queue: "billing"', `queue: "${queue}"`)
     .replace('exchange: "events"', `exchange: "${exchange}"`)
     .replace("export default", "const billing =");

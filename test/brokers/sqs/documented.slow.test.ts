@@ -5,7 +5,7 @@ import { brokerModule, brokerService, withModule } from "../documented-programs.
 import { testQueue } from "./support.ts";
 
 const process_ = brokerService("sqs");
-const lambda = withModule(examplesOf("docs/sources/sqs.md")[0]!, brokerModule("sqs"));
+const lambda = withModule(examplesOf("docs/sources/sqs.md")[1]!, brokerModule("sqs"));
 const inSchema = (example: string, schema: string): string =>
   example.replace('name: "accounting",', `$& schema: ${JSON.stringify(schema)},`);
 const payment = JSON.stringify({ eventId: "e1", account: "a", amount: 5 });
