@@ -6,12 +6,15 @@ import { metrics } from "../src/observe/metrics.ts";
 import { prometheusName } from "../src/prometheus.ts";
 import { compileErrors } from "./support/compile-examples.ts";
 import { exampleDatabase, examplesOf, runExample } from "./support/run-example.ts";
-import { consumerWith } from "./brokers/documented-programs.ts";
+import { brokerModule } from "./brokers/documented-programs.ts";
 
 const root = resolve(import.meta.dirname, "..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 
-const documents = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "examples/two-services/README.md"].concat(
+const documents = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md"].concat(
+  readdirSync(join(root, "examples"))
+    .map((name) => `examples/${name}/README.md`)
+    .filter((path) => existsSync(join(root, path))),
   ["RELEASING.md", "OLDER-RELEASES.md", "bench/README.md", "src/compat/README.md", "test/system/README.md"],
   ["docs", "contributing"].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
@@ -40,6 +43,28 @@ test("every link of a document leads to a file, and to a heading if it names one
     }
   }
   assert.deepEqual(broken, []);
+});
+
+/** The pages that errors and findings of 0.5.0 and later name. Their texts are in users' logs and quarantine entries, so these paths must stay. */
+const namedByReleases = [
+  ...["consumer", "deploying", "identity", "testing", "reference/tested"],
+  ...["drivers", "nestjs", "scaling"].map((name) => `advanced/${name}`),
+  ...["adopting", "console", "failover", "migration-tools", "replay", "upgrading"].map(
+    (name) => `operations/${name}`,
+  ),
+]
+  .map((page) => `docs/${page}.md`)
+  .concat("docs/sources/kafka.md#message-ids");
+
+test("each page that a release or today's source names is still there", () => {
+  const named = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" })
+    .filter((path) => path.endsWith(".ts"))
+    .flatMap((path) => read(join("src", path)).match(/(?<![\w/])docs\/[\w/-]+\.md(?:#[\w-]+)?/g) ?? []);
+  const gone = [...namedByReleases, ...named].filter((link) => {
+    const [path = "", anchor] = link.split("#");
+    return !existsSync(join(root, path)) || (anchor !== undefined && !anchorsOf(path).includes(anchor));
+  });
+  assert.deepEqual(gone, []);
 });
 
 test("the index names every page", () => {
@@ -82,26 +107,16 @@ test("the commands that documents name are the package's scripts", () => {
   }
 });
 
-test("the examples of the pages on webhooks, effects, own sources and NestJS compile under strict", () => {
-  const pages = [
-    "http",
-    "sources/webhooks",
-    "sources/writing-a-source",
-    "advanced/effects",
-    "advanced/destinations",
-    "advanced/nestjs",
-  ];
+test("the examples of the pages on webhooks, effects and NestJS compile under strict", () => {
+  const pages = ["http", "sources/webhooks", "advanced/effects", "advanced/destinations", "advanced/nestjs"];
   const examples = pages.flatMap((page) => examplesOf(`docs/${page}.md`));
   assert.ok(examples.length >= 12);
   assert.deepEqual(compileErrors([...examples, examplesOf("docs/outbox.md").join("\n")]), []);
 });
 
-test("each route of docs/brokers.md compiles under strict, in the consumer of that page", () => {
-  const [first = "", ...routes] = examplesOf("docs/brokers.md");
-  const topics = routes.pop()!;
-  assert.equal(routes.length, 4);
-  const others = routes.map(consumerWith);
-  assert.deepEqual(compileErrors([first, ...others, topics]), []);
+test("the route of each broker's page compiles under strict, in the consumer of docs/brokers.md", () => {
+  const brokers = ["rabbitmq", "kafka", "nats", "sqs", "pubsub"] as const;
+  assert.deepEqual(compileErrors(brokers.map(brokerModule)), []);
 });
 
 const isProgram = (example: string): boolean => example.startsWith("import ");

@@ -108,11 +108,32 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
   /**
    * Return true for a copy that this route must acknowledge without handling it, such as an event in another API version. Its id stays
    * free for another copy. It runs before `validate`, and must not be asynchronous. See docs/advanced/ignored-copies.md.
+   *
+   * @remarks
+   * If it throws, or returns anything but `true` or `false`, the message goes to quarantine.
+   *
+   * An ignored message does not have to fit `validate`, and is never a conflict. Its outcome is `applied` the first time, and `duplicate`
+   * after that, or if its id is already known. The metrics count it in the same way, and so do `applied`, `perSecond` and `perMinute` in
+   * `inbox status --json`. The status and the console mark "last applied" as ignored if no handler took a message in that minute.
+   *
+   * `inbox reconcile` counts it as applied, unless another route has failed on the same message. The view `inbox.seen` lists it with the
+   * handler version `(ignored)`, and that row is kept as long as any id.
    */
   readonly ignore?: ((message: Message) => boolean) | undefined;
   /**
    * Whether `handler` and `ignore` get the plain id, key, type, producer and headers if the producer has encoded them as JSON, as Debezium
    * Server does. Before you change it for a live route, see docs/sources/formats.md. Default: false, with a warning if such a value arrives.
+   *
+   * @remarks
+   * If your handler decodes the values itself, set it to `false` to stop the warning. With `true`, a header that is `null` is left out. A
+   * tenant is never decoded, but its plain value is in `message.headers`.
+   *
+   * Two things need no option. `byType` finds the handler of an encoded type, unless you call it from a function of your own, or its
+   * `others` is a function. Formats also decode a time, and an id with `idRule: "uuid"`.
+   *
+   * Ids and keys are stored as they arrived, so replicas with and without the option recognize each other's duplicates. `schema`, `around`
+   * and `inbox reconcile` use the stored form, and searches also find the plain value. To erase or decide by a plain value, pass `--module`,
+   * or use `consumer.store()`. Otherwise an erasure only counts those messages, and is not complete.
    */
   readonly decodeJsonValues?: boolean | undefined;
   /**

@@ -99,7 +99,7 @@ export class DroppedWork {
 
   /** Returns a function that warns when a handler writes through the pool of its own store, if the rules ask for that. */
   watchOf(pool: object | undefined): WorkWatch["onPoolUse"] {
-    // `PoolRoom` needs to know when an ORM asks this pool for a connection.
+    // `DeadlockWatch` needs to know when an ORM asks this pool for a connection.
     if (pool !== undefined && this.#settings.orm !== undefined && !this.#isPoolWatched) watchPool(pool);
     this.#isPoolWatched = true;
     if (pool === undefined || !this.#settings.rules.watchesPool) return undefined;

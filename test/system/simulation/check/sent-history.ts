@@ -22,7 +22,7 @@ function endsOf({ changes }: Journal, name: string, result: string): readonly st
       effectName(effect) === name && (kind === "cancel" || answer === "cancelled"),
   );
   if (takenBack.some(({ isBefore0110 }) => isBefore0110 !== true)) return ["cancelled"];
-  // docs/operations/resending.md: an older schema ignores a late cancellation, and "ambiguous" does not tell whether it was late.
+  // CHANGELOG.md, "Upgrade from 0.10.0": an older schema ignores a late cancellation, and "ambiguous" does not tell whether it was late.
   return takenBack.length > 0 && result === "ambiguous" ? ["cancelled", "expired"] : ["expired"];
 }
 
