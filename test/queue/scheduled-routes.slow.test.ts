@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
-import { defineConsumer } from "../../src/index.ts";
+import { defineConsumer, type RouteContext } from "../../src/index.ts";
 import { message, shop } from "../consumer/support.ts";
 import { testOutbox } from "../outbox/support.ts";
+import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { until } from "../support/wait.ts";
 
@@ -54,4 +55,29 @@ test("in a scheduled call, a route that is done does not take each time that ano
   await consumer.runDue({ timeLimitMs: 120_000 });
   assert.equal(orders, 100);
   assert.equal(idleTakes, 0);
+});
+
+test("a scheduled call goes on if a key's last message in hand ends during a take that passes over that key", async (t) => {
+  const { pool, schema } = await testOutbox(t);
+  const count = async (from: string) => (await pool.query(`select from ${from}`)).rowCount;
+  const locker = await pool.connect();
+  onTestEnd(t, () => locker.release(true));
+  let [applied, heldTakes] = [0, 0];
+  const handler = async (_: unknown, { afterCommit }: RouteContext): Promise<void> => {
+    applied++;
+    const isLastInHand = (await count("waiting w join slot s on w.position = any (s.in_hand)")) === 1;
+    if (!isLastInHand || heldTakes > 0) return;
+    // Each take reads this table, and a handler's commit does not.
+    await locker.query("begin; lock table cancellation");
+    await until(
+      async () => (await count("pg_locks where relation = 'cancellation'::regclass and not granted")) === 1,
+    );
+    heldTakes++;
+    afterCommit(() => void sleep(100).then(() => locker.query("commit")));
+  };
+  const routes = { orders: { handler } };
+  const consumer = defineConsumer({ name: "shop", pool, schema, logger: keepLog().logger, routes });
+  for (let n = 0; n < 100; n++) await consumer.route("orders").accept(message(`m${n}`, "k"));
+  await consumer.runDue({ timeLimitMs: 120_000 });
+  assert.deepEqual({ applied, heldTakes }, { applied: 100, heldTakes: 1 });
 });

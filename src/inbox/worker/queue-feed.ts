@@ -297,6 +297,8 @@ export class QueueFeed {
       const hasRoom = maxMessages > 0 || (this.#inHand.size === 0 && !isPaused && !isStalled);
       this.#served.set(this, hasRoom ? sources : []);
       const served = [...this.#served.values()];
+      // The take passes over the keys that are in hand now. If one ends meanwhile, an empty result says nothing of that key's backlog.
+      const inHandBefore = this.#inHand.size;
       const { messages, more } = await this.#slots.take({
         ...plan,
         maxMessages,
@@ -316,7 +318,7 @@ export class QueueFeed {
         if (warning !== undefined) context.settings.log.warnOnce(warning);
       }
       // Other routes may still lease slots. Their takes would wait behind the empty ones of this route.
-      const isEmpty = this.#slots.isEmpty || (slots !== "free" && messages.length + this.#inHand.size === 0);
+      const isEmpty = this.#slots.isEmpty || (slots !== "free" && messages.length + inHandBefore === 0);
       due?.took(
         messages.map(({ position }) => position),
         isPaused || (isEmpty && !more && plan.maxMessages > 0 && slots !== "own"),
