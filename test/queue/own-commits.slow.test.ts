@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
-import { defineConsumer, sent } from "../../src/index.ts";
+import { createAdmin, defineConsumer, PermanentError, sent, type Message } from "../../src/index.ts";
 import { message, quietly, shop } from "../consumer/support.ts";
-import { until } from "../support/wait.ts";
+import { gate, until } from "../support/wait.ts";
 
 /** Starts a service with two routes and a destination, and notes the statements that it sends. */
 async function startShop(t: TestContext, onMessage: (id: string) => Promise<unknown> | void = () => {}) {
@@ -82,4 +83,30 @@ test("a take of one slot leaves it alone if the clock went back, and the search 
   await consumer.route("orders").accept(message("m", "k"));
   await until(() => arrived.length === 1);
   assert.equal((await direct.query(ahead, [consumer.name])).rowCount, 0);
+});
+
+test("a message that is retried from quarantine does not wait for a slow handler in its slot", async (t) => {
+  const { options, closing, pool } = await shop(t);
+  const slow = gate();
+  let [isMended, isApplied] = [false, false];
+  async function handler({ id }: Message): Promise<void> {
+    if (id === "slow") return slow.opened;
+    if (!isMended) throw new PermanentError("no account");
+    isApplied = true;
+  }
+  const routes = { orders: { order: "skip", handlerTimeoutMs: 600_000, handler } } as const;
+  const consumer = closing(defineConsumer({ ...options, routes }));
+  const inOneSlot =
+    "select 'k' || n as key from generate_series(1, 999) n where inbox.slot_of('k' || n, null) = 0";
+  const { rows } = await pool.query<{ key: string }>(inOneSlot);
+  await consumer.route("orders").accept(message("bad", rows[0]!.key));
+  await consumer.route("orders").accept(message("slow", rows[1]!.key));
+  await consumer.start(quietly);
+  await until(async () => (await pool.query("select from inbox.quarantine")).rowCount === 1);
+  // The worker's own searches after the failure must be over, so that only its poll can find the retry.
+  await sleep(3_000);
+  isMended = true;
+  const admin = createAdmin({ store: await consumer.store() });
+  await admin.decideMany("retry", {}, { by: "ann", why: "the account was opened", expected: 1 });
+  await until(() => isApplied).finally(slow.open);
 });

@@ -8,9 +8,12 @@ export interface Look extends Pick<Backlog, "dueInMs">, Pauses {
   readonly hasUnread: boolean;
 }
 
-/** A message in hand is no reason to search. By `slot_pkey`. */
+/**
+ * A message in hand is no reason to search. But while a slow handler keeps the lease, the slot may still list a message that has failed and
+ * left the hand. If someone retries that message, it must be found. By `slot_pkey`.
+ */
 const notInHand = `
-and (select s.leased_until > statement_timestamp() and w.position = any (s.in_hand)
+and (select s.leased_until > statement_timestamp() and w.position = any (s.in_hand) and w.last_failed_at is null
        from inbox.slot s where s.queue = w.queue and s.slot = w.slot) is not true`;
 
 /** Besides the probes of the backlog and of the pauses, one of `quarantine_reread`. */
