@@ -32,7 +32,8 @@ async function outdated(t: TestContext) {
       return (await pool.query(sql, [pid])).rowCount;
     });
   const script = await printMigrations({ schema, transaction: false });
-  return { pool, schema, steps, begin, blocks, script, tool: (await begin()).client };
+  const toolSession = await begin();
+  return { pool, schema, steps, begin, blocks, script, toolSession, tool: toolSession.client };
 }
 
 const versionIn = async (client: pg.Pool | pg.PoolClient): Promise<unknown> =>
@@ -72,15 +73,44 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
     assert.equal(await versionIn(pool), 46);
   });
 
-  test("the script does not pause while an earlier migration keeps the application's table locked", async (t) => {
-    const { pool, begin, script, tool } = await outdated(t);
-    await pool.query("create table orders ()");
-    await begin("select from slot");
-    await tool.query("alter table orders add note text");
-    const withoutPauses = script.replace(/pg_sleep_for\((.*)\);/, "1 / (($1) = '0')::int;");
-    await assert.rejects(inTime("the script", tool.query(withoutPauses.replaceAll("'10 s'", "'1 s'"))), {
-      code: "55P03",
+  for (const [held, migration] of [
+    ["table", "alter table orders add note text"],
+    ["rows", "update orders set total = 0"],
+  ])
+    for (const when of ["before", "during"])
+      test(`the script gives up soon if a page waits for the ${held} of an earlier migration ${when} its first try`, async (t) => {
+        const { pool, begin, blocks, script, tool, toolSession } = await outdated(t);
+        await pool.query("create table orders as select 1 as total");
+        const report = await begin("select from slot");
+        await tool.query(migration!);
+        const openPage = () => pool.query("update orders set total = 2");
+        let page = when === "before" ? openPage() : undefined;
+        if (page !== undefined) await blocks(toolSession);
+        const sooner = script.replace(/(?<=give_up .*)1 minute/, "1 hour").replaceAll("'10 s'", "'1 s'");
+        const failed = assert.rejects(inTime("the script", tool.query(sooner)), {
+          code: "55P03",
+          message: /Nothing was changed\. Others are waiting for an earlier migration/,
+        });
+        if (page === undefined) await blocks(report);
+        page ??= openPage();
+        await failed.finally(() => tool.query("rollback"));
+        await page;
+      });
+
+  test("the script commits if a handler holds its table and waits for the rows of an earlier migration", async (t) => {
+    const { pool, begin, blocks, script, tool } = await outdated(t);
+    await pool.query("create table orders as select 1 as total");
+    await tool.query("update orders set total = 0");
+    const handler = await begin("select from slot");
+    // Only the handler looks for the deadlock, and only after the script's first try.
+    await tool.query("set local deadlock_timeout = '1h'");
+    const upgraded = inTime("the script", tool.query(script));
+    await blocks(handler);
+    await assert.rejects(inTime("the handler", handler.client.query("update orders set total = 2")), {
+      code: "40P01",
     });
+    await upgraded;
+    assert.equal(await versionIn(tool), thisRelease.steps.length);
   });
 
   test("the script lets traffic through while it waits for a vacuum", async (t) => {

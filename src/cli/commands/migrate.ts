@@ -21,8 +21,8 @@ New messages wait during each attempt: half a second at first, and later up to
 nothing there. With a pattern for --schema, it only warns of such a schema.
 
 The script of --print skips the steps that are installed. If a table stays in
-use for a minute, the script fails and changes nothing. It waits only ten
-seconds if earlier migrations in the same transaction have locked tables. On
+use for a minute, the script fails and changes nothing. It gives up after ten
+seconds if others wait for an earlier migration in the same transaction. On
 Citus, it waits without a limit for a session that is connected to a worker.
 Until your tool commits, the inbox's tables stay locked, and statement_timeout
 and lock_timeout stay off.

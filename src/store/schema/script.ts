@@ -52,7 +52,9 @@ ${role === undefined ? "" : grantRights(schema, role)}`;
 /**
  * Locks the tables of the missing steps, in the order in which most transactions use them, so that a deadlock is rare. Like `lockTables` of `migrate`,
  * it has one deadline for all tables, and waits for a vacuum with a lock that lets traffic through. A failed try releases its locks.
- * It cannot release those of earlier migrations in the same transaction. Pauses would then only keep traffic waiting, so it tries briefly and without any.
+ *
+ * It cannot release the table and row locks of earlier migrations in the same transaction. So it pauses only while nobody waits for that transaction.
+ * Once someone does, it tries for ten more seconds without a pause. Those who wait for an advisory lock are other migrations, and do not count.
  */
 function lockTables(name: string): string {
   const schema = quoteSchema(name);
@@ -67,20 +69,25 @@ declare
     select to_regclass('${schema}.' || name) from (values ${altered.join(", ")}) as altered (step, name)
      where step <> all (installed) and to_regclass('${schema}.' || name) is not null
      group by name order by name <> 'log', name <> 'waiting', min(step), name);
-  blocks_traffic constant boolean := exists (
-    select from pg_locks l join pg_class c on c.oid = l.relation
-     where l.pid = pg_backend_pid() and c.relkind in ('r', 'p') and c.relpersistence <> 't'
-       -- Nobody can wait for a table that this transaction has created. The age of a very old table can be negative too.
-       and (select age(a.xmin) not between -1000000 and 0 from pg_attribute a where a.attrelid = c.oid and a.attnum = -1)
-       and l.mode in ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock'));
-  give_up constant timestamptz := clock_timestamp() + case when blocks_traffic then interval '10 s' else '1 minute' end;
-  patience interval := case when blocks_traffic then '10 s' else '500 ms' end;
-  pauses constant integer := case when blocks_traffic then 0 else 4 end;
+  blocks_traffic boolean := false;
+  give_up timestamptz := clock_timestamp() + interval '1 minute';
+  next_try timestamptz := clock_timestamp();
+  patience interval := '500 ms';
   deadline timestamptz;
   busy regclass;
   earlier text[];
 begin
 loop
+  while not blocks_traffic loop
+    blocks_traffic := exists (select from pg_locks l where not l.granted and l.locktype <> 'advisory'
+                                 and pg_backend_pid() = any (pg_blocking_pids(l.pid)));
+    if blocks_traffic then
+      patience := '10 s';
+      give_up := least(give_up, clock_timestamp() + patience);
+    end if;
+    exit when blocks_traffic or clock_timestamp() >= next_try;
+    perform pg_sleep(0.05);
+  end loop;
   earlier := array(select virtualtransaction from pg_locks where relation = any (tables) and pid is distinct from pg_backend_pid());
   begin
     foreach busy in array tables loop execute format('lock table %s in share update exclusive mode', busy); end loop;
@@ -91,14 +98,16 @@ loop
     end loop;
     exit;
   exception when lock_not_available or deadlock_detected then
-    if clock_timestamp() + pauses * patience > give_up then
+    next_try := clock_timestamp() + case when blocks_traffic then 0 else 4 end * patience;
+    if next_try > give_up then
       raise lock_not_available using message = format(
-        'Table %s stayed in use (pid %s). Nothing was changed. End any transaction that stays open, and before you try again, run: npx --no-install inbox migrate${schemaFlag(name)}',
+        'Table %s stayed in use (pid %s). Nothing was changed. %s, and before you try again, run: npx --no-install inbox migrate${schemaFlag(name)}',
         busy, (select coalesce(string_agg(distinct pid::text, ', '), 'unknown') from pg_locks
-                where relation = busy and granted and virtualtransaction = any (earlier)));
+                where relation = busy and granted and virtualtransaction = any (earlier)),
+        case when blocks_traffic then 'Others are waiting for an earlier migration in this transaction. Deploy this script by itself'
+             else 'End any transaction that stays open' end);
     end if;
   end;
-  perform pg_sleep_for(pauses * patience);
   patience := 1.5 * patience;
   tables := busy || array_remove(tables, busy);
 end loop;
