@@ -6,7 +6,8 @@ import { checkNames, oneOf } from "../options/known-options.ts";
 
 /**
  * Where a route reports the messages that it puts into quarantine. A letter has the message's payload, type, tenant and
- * headers, but no key. Headers with credentials, or with `signature` or `hmac` in their names, are left out. It also has
+ * headers, but no key. `authorization`, `proxy-authorization`, `cookie`, `set-cookie`, `x-api-key`, and headers with `signature`
+ * or `hmac` in their names are left out. A token in any other header is sent on. A letter also has
  * the headers `dead-letter-id`, `dead-letter-producer` and `dead-letter-key` (the message's own), `dead-letter-code`
  * (the cause), and `dead-letter-entry` (the number in quarantine). SQS takes only ten attributes, so a letter with more
  * headers goes to quarantine there. Give such a letter to a second route, which sends only what you need.
@@ -15,6 +16,9 @@ import { checkNames, oneOf } from "../options/known-options.ts";
  * A message that is retried and fails again gets another entry and another letter. Replays, erasures, operators'
  * commands such as `--give-up`, and messages that are dead letters themselves send none. Neither do replicas of 0.11.0
  * or earlier.
+ *
+ * If a message has no `content-type` header, its letter goes over HTTP as `application/octet-stream`. So set that header
+ * on messages that your own code passes to `process` or `accept`, even with `json`.
  */
 export interface DeadLetters {
   /** One of the consumer's destinations. A letter has the message's payload, so it must fit the destination's `validate`, if there is one. */
