@@ -38,6 +38,8 @@ import { tableSteps as tableSteps41 } from "./41-tables.ts";
 import { functionSteps as functionSteps44 } from "./44-functions.ts";
 import { tableSteps as tableSteps45 } from "./45-tables.ts";
 import { functionSteps as functionSteps46 } from "./46-functions.ts";
+import { tableSteps as tableSteps47 } from "./47-tables.ts";
+import { functionSteps as functionSteps51 } from "./51-functions.ts";
 
 /** The steps that databases may have already. They never change. */
 export const releasedSteps = (): readonly Step[] => [
@@ -81,4 +83,6 @@ export const releasedSteps = (): readonly Step[] => [
   ...functionSteps44(),
   ...tableSteps45(),
   ...functionSteps46(),
+  ...tableSteps47(),
+  ...functionSteps51(),
 ];
