@@ -97,6 +97,27 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
         await page;
       });
 
+  for (const [waiter, statement] of [
+    ["another replica's Knex", "update knex_migrations_lock set is_locked = 1 where is_locked = 0"],
+    ["a concurrent index build", "create index concurrently on orders (total)"],
+  ])
+    test(`the script does not take ${waiter} for traffic that waits`, async (t) => {
+      const { pool, begin, blocks, script, tool, toolSession } = await outdated(t);
+      await pool.query("create table knex_migrations_lock as select 0 as is_locked");
+      await pool.query("create table orders as select 1 as total");
+      const report = await begin("select from slot");
+      await tool.query("update knex_migrations_lock set is_locked = 1 where is_locked = 0");
+      const sooner = script.replace(/(?<=give_up .*)1 minute/, "10 second").replaceAll("'10 s'", "'1 s'");
+      const failed = assert.rejects(inTime("the script", tool.query(sooner)), {
+        message: /Nothing was changed\. End any transaction that stays open/,
+      });
+      await blocks(report);
+      const waited = pool.query(statement!);
+      await blocks(toolSession);
+      await failed.finally(() => tool.query("rollback"));
+      await waited;
+    });
+
   test("the script commits if a handler holds its table and waits for the rows of an earlier migration", async (t) => {
     const { pool, begin, blocks, script, tool } = await outdated(t);
     await pool.query("create table orders as select 1 as total");

@@ -54,7 +54,10 @@ ${role === undefined ? "" : grantRights(schema, role)}`;
  * it has one deadline for all tables, and waits for a vacuum with a lock that lets traffic through. A failed try releases its locks.
  *
  * It cannot release the table and row locks of earlier migrations in the same transaction. So it pauses only while nobody waits for that transaction.
- * Once someone does, it tries for ten more seconds without a pause. Those who wait for an advisory lock are other migrations, and do not count.
+ * Once someone does, it tries for ten more seconds without a pause.
+ *
+ * Other migrations are no traffic, and do not count. They wait for an advisory lock, for a snapshot as `create index concurrently` does, or for the row
+ * in Knex's table of locks, whose name ends with `_lock`.
  */
 function lockTables(name: string): string {
   const schema = quoteSchema(name);
@@ -79,8 +82,11 @@ declare
 begin
 loop
   while not blocks_traffic loop
-    blocks_traffic := exists (select from pg_locks l where not l.granted and l.locktype <> 'advisory'
-                                 and pg_backend_pid() = any (pg_blocking_pids(l.pid)));
+    blocks_traffic := exists (
+      select from pg_locks l
+       where not l.granted and l.locktype not in ('advisory', 'virtualxid') and pg_backend_pid() = any (pg_blocking_pids(l.pid))
+         and not exists (select from pg_locks held join pg_class c on c.oid = held.relation
+                          where held.pid = l.pid and c.relkind = 'r' and right(c.relname, 5) = '_lock'));
     if blocks_traffic then
       patience := '10 s';
       give_up := least(give_up, clock_timestamp() + patience);
@@ -88,7 +94,8 @@ loop
     exit when blocks_traffic or clock_timestamp() >= next_try;
     perform pg_sleep(0.05);
   end loop;
-  earlier := array(select virtualtransaction from pg_locks where relation = any (tables) and pid is distinct from pg_backend_pid());
+  earlier := array(select virtualtransaction from pg_locks where relation = any (tables) and pid is distinct from pg_backend_pid()
+                      and database = (select oid from pg_database where datname = current_database()));
   begin
     foreach busy in array tables loop execute format('lock table %s in share update exclusive mode', busy); end loop;
     deadline := least(clock_timestamp() + patience, give_up);
