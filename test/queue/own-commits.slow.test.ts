@@ -110,3 +110,36 @@ test("a message that is retried from quarantine does not wait for a slow handler
   await admin.decideMany("retry", {}, { by: "ann", why: "the account was opened", expected: 1 });
   await until(() => isApplied).finally(slow.open);
 });
+
+for (const route of [undefined, "orders"])
+  test(`a message that a pause of the ${route ? "route" : "consumer"} gave back does not wait for a slow handler in its slot`, async (t) => {
+    const { options, closing, pool } = await shop(t);
+    const [first, slow] = [gate(), gate()];
+    const begun: string[] = [];
+    async function handler({ id }: Message): Promise<void> {
+      begun.push(id);
+      if (id === "first") await first.opened;
+      if (id === "slow") await slow.opened;
+    }
+    const patient = { handlerTimeoutMs: 600_000, handler };
+    const consumer = closing(defineConsumer({ ...options, routes: { orders: patient, reports: patient } }));
+    const inOneSlot =
+      "select 'k' || n as key from generate_series(1, 999) n where inbox.slot_of('k' || n, null) = 0";
+    const { rows } = await pool.query<{ key: string }>(inOneSlot);
+    await consumer.route("orders").accept(message("first", rows[0]!.key));
+    await consumer.route("orders").accept(message("second", rows[0]!.key));
+    await consumer.route(route ? "reports" : "orders").accept(message("slow", rows[1]!.key));
+    await consumer.start(quietly);
+    await until(() => begun.length === 2);
+    const admin = createAdmin({ store: await consumer.store() });
+    const paused = route ? { consumer: consumer.name, route } : consumer.name;
+    await admin.pause(paused, { by: "ann", why: "a repair" });
+    // The worker must know of the pause before its next message, and its own searches must be over before the pause ends.
+    await sleep(2_500);
+    first.open();
+    await sleep(3_000);
+    const begunInPause = begun.length;
+    await admin.resume(paused, { by: "ann", why: "it is repaired" });
+    await until(() => begun.includes("second")).finally(slow.open);
+    assert.equal(begunInPause, 2);
+  });

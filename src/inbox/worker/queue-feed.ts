@@ -137,7 +137,11 @@ export class QueueFeed {
   async start(): Promise<void> {
     await this.#parts.report?.update();
     if (this.#parts.report !== undefined) this.wake();
-    this.#feeding = this.#loop.run();
+    // The poll passes over what a pause has given back, for as long as a slow handler keeps the lease of its slot.
+    const unsubscribe = this.#parts.context.pause.onChange(() => {
+      if (!this.#slots.isEmpty) this.wake();
+    });
+    this.#feeding = this.#loop.run().finally(unsubscribe);
   }
 
   /** There may be something to take now. */
