@@ -83,7 +83,8 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
         await pool.query("create table orders as select 1 as total");
         const report = await begin("select from slot");
         await tool.query(migration!);
-        const openPage = () => pool.query("update orders set total = 2");
+        await pool.query("create table period_lock ()");
+        const openPage = () => pool.query("select from period_lock; update orders set total = 2");
         let page = when === "before" ? openPage() : undefined;
         if (page !== undefined) await blocks(toolSession);
         const sooner = script.replace(/(?<=give_up .*)1 minute/, "1 hour").replaceAll("'10 s'", "'1 s'");

@@ -86,7 +86,7 @@ loop
       select from pg_locks l
        where not l.granted and l.locktype not in ('advisory', 'virtualxid') and pg_backend_pid() = any (pg_blocking_pids(l.pid))
          and not exists (select from pg_locks held join pg_class c on c.oid = held.relation
-                          where held.pid = l.pid and c.relkind = 'r' and right(c.relname, 5) = '_lock'));
+                          where held.pid = l.pid and held.locktype = 'tuple' and right(c.relname, 5) = '_lock'));
     if blocks_traffic then
       patience := '10 s';
       give_up := least(give_up, clock_timestamp() + patience);
