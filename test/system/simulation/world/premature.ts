@@ -28,6 +28,11 @@ export async function sendPremature(world: World, random: Random): Promise<strin
     await sleep(storeAfterMs / 3);
   }
   await world.eventually(promise, async () => {
+    // If the process died before its answer, the route may never have had the event. Someone sends it again, as after any outage.
+    if (cause.isAbandoned && cause.refusals === undefined) {
+      cause.isAbandoned = false;
+      await transmitAll(world, [cause]);
+    }
     // A process that stands still can send it to quarantine. Another check judges that.
     const isDone =
       (await database.bookings()).some((row) => row.by === consumer && row.id === id) ||
