@@ -40,12 +40,12 @@ test("the site at 1,440 pixels", async (t) => {
   }
 
   await t.test("the check finds code, a table and an outline that are cut off", async () => {
-    for (const style of [
-      "pre { width: 300px } pre code { white-space: pre !important }",
-      "td { white-space: nowrap }",
-      "#app .outline-link { width: 40px; white-space: nowrap !important }",
-    ]) {
-      const page = await open("handlers.html");
+    for (const [path, style] of [
+      ["handlers.html", "pre { width: 300px } pre code { white-space: pre !important }"],
+      ["reference/cli.html", "td { white-space: nowrap }"],
+      ["handlers.html", "#app .outline-link { width: 40px; white-space: nowrap !important }"],
+    ] as const) {
+      const page = await open(path);
       await page.addStyleTag({ content: style });
       assert.notDeepEqual(await page.evaluate(clippedTexts), [], style);
     }
