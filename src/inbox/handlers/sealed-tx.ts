@@ -1,6 +1,6 @@
 import { causes, codeOf, hasCode, ignore, InboxError } from "../../errors.ts";
 import type { Answered, HandlerWatch } from "../../orm/handler-scope.ts";
-import { currentTask, isUndone, undoneError, type Task } from "../../orm/handler-task.ts";
+import { currentTask, isUndone, isWithin, undoneError, type Task } from "../../orm/handler-task.ts";
 import { onlyReads } from "../../orm/only-reads.ts";
 import { changesData } from "../../util/sql-text/statement-kind.ts";
 import type { Log } from "../../observe/log.ts";
@@ -43,6 +43,8 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   #abortedBy: unknown;
   /** The same, but it stays. A branch may fail with "aborted" just before another branch's rollback. */
   #lastAbortedBy: unknown;
+  /** The task whose statement has aborted the transaction. */
+  #abortedIn: Task | undefined;
   #fault: InboxError | undefined;
   /** Statements that failed, and that the server may never have seen. */
   #unsent: { readonly answer: WatchedAnswer<unknown>; readonly error: unknown }[] | undefined;
@@ -100,7 +102,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       (error: unknown) => {
         this.#running--;
         this.#failed ??= error;
-        if (isFromServer(error)) this.#aborted(error);
+        if (isFromServer(error)) this.#aborted(error, write?.task);
         else if (watched !== undefined) (this.#unsent ??= []).push({ answer: watched, error });
         turns.failed(turn);
       },
@@ -160,11 +162,20 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       // Only a rollback succeeds in an aborted transaction.
       if (error === undefined) this.#abortedBy = undefined;
       else if (isOfNested && hasCode(error, "3B001")) this.#abortedBy ??= crossedError();
+      // Knex's `commit()` resolves even if it fails, so the handler would not know that another branch's error has undone its writes.
+      else if (hasCode(error, "25P02") && use[0]!.command === "release" && this.#isAbortedBeside(task))
+        this.#fault ??= crossedError();
     };
   }
 
-  #aborted(error: unknown): void {
+  /** Whether a task is a nested transaction that ends by hand, and another task's statement has failed. */
+  #isAbortedBeside(task: Task | undefined): boolean {
+    return task?.isInCallback === true && this.#abortedIn !== undefined && !isWithin(this.#abortedIn, task);
+  }
+
+  #aborted(error: unknown, task: Task | undefined): void {
     if (hasCode(error, "25P02")) return;
+    this.#abortedIn = task;
     this.#lastAbortedBy = this.#abortedBy ??= error;
     // A savepoint that another task has taken is no failure that an effect could report.
     if (hasCode(error, "3B001")) return;
@@ -191,12 +202,12 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       if (answered !== undefined) answered(error);
       else if (error === undefined) this.#writes.succeeded(write);
       else if (!isFromServer(error)) this.#writes.succeeded(Object.assign(write, { hasFailed: true }));
-      this.#ormAnswered(error);
+      this.#ormAnswered(error, write.task);
     };
   }
 
-  #ormAnswered(error: unknown): void {
-    if (error !== undefined && isFromServer(error)) this.#aborted(error);
+  #ormAnswered(error: unknown, task: Task | undefined): void {
+    if (error !== undefined && isFromServer(error)) this.#aborted(error, task);
     if (--this.#ofOrm === 0) this.#onOrmIdle?.();
   }
 

@@ -93,3 +93,46 @@ test("a savepoint in SQL works through a joined Kysely", async (t) => {
   });
   assert.deepEqual([outcome, await takeRows()], ["applied", ["a"]]);
 });
+
+test("a message fails if another branch's error keeps Knex's commit() from committing", async (t) => {
+  const { handle, orm, takeRows } = await openScene(t, "Knex", joined);
+  const outcome = await handle(async (_, { db }) => {
+    const trx = await (orm as Knex).transaction();
+    await trx("orders").insert({ id: "a" });
+    const aborted = gate();
+    const committed = aborted.opened.then(() => trx.commit());
+    await (db as Knex)
+      .transaction((beside) => beside.raw("select 1 / 0").finally(aborted.open))
+      .catch(ignore);
+    await committed;
+  });
+  assert.match(outcome, /^swallowed-error: A nested transaction could not end by itself/);
+  assert.deepEqual(await takeRows(), []);
+});
+
+test("a message fails if an error in the transaction around it keeps Knex's commit() from committing", async (t) => {
+  const { handle, orm, takeRows } = await openScene(t, "Knex", joined);
+  const outcome = await handle(async (_, { db }) => {
+    const outer = await (db as Knex).transaction();
+    const trx = await (orm as Knex).transaction();
+    await trx("orders").insert({ id: "a" });
+    await outer.raw("select 1 / 0").catch(ignore);
+    await trx.commit();
+    await outer.rollback();
+  });
+  assert.match(outcome, /^swallowed-error: A nested transaction could not end by itself/);
+  assert.deepEqual(await takeRows(), []);
+});
+
+test("Knex's commit() after its own error rolls back, as without the inbox", async (t) => {
+  const { handle, orm, write, takeRows } = await openScene(t, "Knex", joined);
+  const outcome = await handle(async () => {
+    const trx = await (orm as Knex).transaction();
+    await trx("orders").insert({ id: "undone" });
+    await trx.raw("savepoint own");
+    await trx.raw("select 1 / 0").catch(ignore);
+    await trx.commit();
+    await write("a");
+  });
+  assert.deepEqual([outcome, await takeRows()], ["applied", ["a"]]);
+});
