@@ -85,7 +85,10 @@ test("each entry has its own name, and names only entries that exist", () => {
 
 test("the guide has the sentence of each exception", () => {
   for (const { guide, sentence } of exceptions) {
-    const text = readFileSync(join(import.meta.dirname, "../../..", guide), "utf8").replace(/\s+/g, " ");
+    const text = readFileSync(join(import.meta.dirname, "../../..", guide), "utf8").replace(
+      /\n +\* +|\s+/g,
+      " ",
+    );
     assert.ok(text.includes(sentence), `${guide} does not say: ${sentence}`);
   }
 });

@@ -14,7 +14,8 @@ interface Subject {
 
 export interface Exception {
   readonly promises: readonly PromiseName[];
-  readonly guide: typeof guarantees | typeof limits;
+  /** The path of a guide, or of a source file with the sentence in a doc comment. */
+  readonly guide: string;
   readonly sentence: string;
   applies?(world: World, subject: Subject): boolean;
   /** Whether this finding may stay after its advice was followed. */
@@ -62,8 +63,8 @@ export const exceptions: readonly Exception[] = [
   },
   {
     promises: ["requests do not pile up"],
-    guide: limits,
-    sentence: "With many schemas, the default is 30 seconds instead of 5.",
+    guide: "docs/advanced/many-schemas.md",
+    sentence: "The store's `connectTimeoutMs` is 30 seconds by default, instead of 5.",
     // One wait behind an earlier message, and two tries.
     applies: (world, { deliveries: [one] }) =>
       world.has("many-schemas") && world.journal.seconds - one!.seconds < 100,
@@ -86,27 +87,27 @@ export const exceptions: readonly Exception[] = [
   },
   {
     promises: ["a correction reaches each message", "a repeat gets the handler's answer"],
-    guide: limits,
+    guide: "src/operate/admin-types.ts",
     sentence:
-      "A correction cannot read an erased message, and a redelivery no longer gets its stored response.",
+      "A correction cannot read an erased message, and a redelivery does not get its stored response.",
     applies: (world, { letter }) =>
       world.has("erasure", "erasure-by-handler") && letter.marker === markerOf("jane"),
   },
   {
     promises: ["a refusal is not a 2xx"],
-    guide: limits,
+    guide: "src/webhooks/http-options.ts",
     sentence: "a webhook that the handler rejects is stored and gets 202",
     applies: (world, { deliveries: [one] }) => world.has("github") && one!.answer?.status === "202",
   },
   {
     promises: ["each copy runs an idempotent handler"],
-    guide: limits,
-    sentence: "`accept` stores each id once.",
+    guide: "src/inbox/protection.ts",
+    sentence: "`accept` stores each id once",
     applies: (world, { deliveries: [one] }) => world.has("accept") && one!.answer?.status === "duplicate",
   },
   {
     promises: ["each copy runs an idempotent handler"],
-    guide: limits,
+    guide: "src/inbox/protection.ts",
     sentence:
       "A duplicate that arrives while the same process is handling an earlier delivery shares its outcome.",
     applies: ({ journal }, { letter, deliveries: [one] }) =>
@@ -128,8 +129,8 @@ export const exceptions: readonly Exception[] = [
   },
   {
     promises: ["an answer is true", "a refusal is not a 2xx"],
-    guide: limits,
-    sentence: "the redelivery of a stored webhook gets 202 even if no worker runs.",
+    guide: "src/webhooks/http-options.ts",
+    sentence: "the redelivery of a stored webhook gets 202 even if no worker runs",
     // An earlier delivery has stored it, and has got the error.
     applies: ({ way, journal, host }, { letter, deliveries }) => {
       const first = journal.deliveriesOf(letter).find(({ answer }) => answer !== unreachable);
@@ -139,14 +140,14 @@ export const exceptions: readonly Exception[] = [
   },
   {
     promises: ["a working handler is not cut off"],
-    guide: limits,
-    sentence: "The inbox ends a webhook's statement if it waits for a lock, or if its handler has timed out.",
+    guide: "src/webhooks/keep/store-when-free.ts",
+    sentence: "the inbox ends a webhook's statement if it waits for a lock, or if its handler has timed out.",
     applies: (world, { deliveries: [one] }) =>
       met(world, one!, "locked-table", "locked-schema") && (world.has("stop") || one!.waitedSeconds! >= 30),
   },
   {
     promises: ["a repeat gets the handler's answer"],
-    guide: limits,
+    guide: "src/webhooks/http-options.ts",
     sentence: "gets a 2xx status without the handler's response.",
     applies: (world, { letter, deliveries: [one] }) =>
       isOfFormerName(world, letter) && one!.answer?.isTaken === true,
@@ -154,7 +155,7 @@ export const exceptions: readonly Exception[] = [
   {
     promises: ofOrder,
     guide: limits,
-    sentence: "a new message can overtake those that still wait under the old name.",
+    sentence: "messages that wait under the old name of a [renamed consumer]",
     applies: (world, { letter, passers }) =>
       isOfFormerName(world, letter) &&
       passers.every((one) => world.journal.runsOf(one).at(-1)!.consumer === world.release.name),
@@ -162,21 +163,21 @@ export const exceptions: readonly Exception[] = [
   {
     promises: ["a key keeps its order", "a request keeps its place"],
     guide: limits,
-    sentence: "such as the first failures of a bad deployment",
+    sentence: "a webhook whose failure has used an attempt, as after a bad deployment",
     applies: (world, { letter }) =>
       !world.way.parksKeys && !world.has("versions") && isFirstFailure(world, letter),
   },
   {
     promises: ofOrder,
     guide: limits,
-    sentence: "A scheduled call has no time for those tries.",
+    sentence: "on a serverless platform, a failed webhook that `runDue` has not tried yet",
     applies: (world, { letter }) =>
       world.isHttp && world.has("schedule") && !world.has("versions") && letter.type === "shipped",
   },
   {
     promises: ["a key keeps its order", "a request keeps its place"],
     guide: limits,
-    sentence: "Until its next call, a new webhook can overtake the stored ones of its key.",
+    sentence: "any stored webhook, after a schedule has missed two calls and until its next call",
     applies: (world) =>
       world.fleet.hasMissedCalls &&
       !world.has("versions") &&
@@ -184,16 +185,16 @@ export const exceptions: readonly Exception[] = [
   },
   {
     promises: ["what is turned away is seen"],
-    guide: limits,
-    sentence: "A process that stops before it can write again loses its counts of the outage.",
+    guide: "src/store/queue/route-traffic.ts",
+    sentence: "a process that is killed, or stops during an outage, loses its last counts.",
     // An event that stops the replicas does so during the outage, or as its end cuts their connections.
     applies: (world, { deliveries: [one] }) =>
       met(world, one!, "read-only-database", "silent-database") && world.fleet.stoppedAt > one!.sentAt,
   },
   {
     promises: ["the doctor's advice ends the problem"],
-    guide: limits,
-    sentence: "After a consumer's rename, the finding stays for a day under the old name.",
+    guide: "src/store/queue/route-traffic.ts",
+    sentence: "After a consumer's rename, it stays for a day under the old name.",
     // The repeats go to the consumer's new name.
     mayStay: ({ release }, { code, problem }) =>
       code === "requests-turned-away" && !problem.includes(`"${release.name}"`),
