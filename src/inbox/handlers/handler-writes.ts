@@ -39,6 +39,7 @@ export class HandlerWrites {
   readonly #kept: Write[] = [];
   readonly #undone: Write[] = [];
   readonly #rollbacks: Rollback[] = [];
+  readonly #uncommitted: Task[] = [];
 
   /** Call it in the task that sends a statement, or asks for an effect or a callback. */
   sent(kind: Write["kind"], text = ""): Write {
@@ -91,9 +92,20 @@ export class HandlerWrites {
     }
   }
 
+  /** A nested transaction could not commit, and its caller may not know. Its writes are lost, unless a transaction around it rolls back. */
+  commitFailed(task: Task): void {
+    this.#uncommitted.push(task);
+  }
+
+  #hasLostWrites(task: Task): boolean {
+    if (closest(task.parent, (one) => one.isRolledBack) !== undefined) return false;
+    return this.#undone.some((write) => isWithin(write.task, task) && changes(write));
+  }
+
   /** Call it when the handler has ended. */
   get mismatch(): Mismatch | undefined {
     if (this.#hasFailedAfterLoss || this.#undone.some(isLostChange)) return "lost";
+    if (this.#uncommitted.some((task) => this.#hasLostWrites(task))) return "lost";
     if (this.#kept.some((write) => mustBeGone(write) && changes(write))) return "not-undone";
     return this.#kept.some(isUnfinished) ? "unfinished" : undefined;
   }

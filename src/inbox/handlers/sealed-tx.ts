@@ -164,7 +164,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       else if (isOfNested && hasCode(error, "3B001")) this.#abortedBy ??= crossedError();
       // Knex's `commit()` resolves even if it fails, so the handler would not know that another branch's error has undone its writes.
       else if (hasCode(error, "25P02") && use[0]!.command === "release" && this.#isAbortedBeside(task))
-        this.#fault ??= crossedError();
+        this.#writes.commitFailed(task!);
     };
   }
 

@@ -106,7 +106,7 @@ test("a message fails if another branch's error keeps Knex's commit() from commi
       .catch(ignore);
     await committed;
   });
-  assert.match(outcome, /^swallowed-error: A nested transaction could not end by itself/);
+  assert.match(outcome, /^handler-failed: A nested transaction rolled back, and undid a write/);
   assert.deepEqual(await takeRows(), []);
 });
 
@@ -120,7 +120,7 @@ test("a message fails if an error in the transaction around it keeps Knex's comm
     await trx.commit();
     await outer.rollback();
   });
-  assert.match(outcome, /^swallowed-error: A nested transaction could not end by itself/);
+  assert.match(outcome, /^handler-failed: A nested transaction rolled back, and undid a write/);
   assert.deepEqual(await takeRows(), []);
 });
 
@@ -135,4 +135,37 @@ test("Knex's commit() after its own error rolls back, as without the inbox", asy
     await write("a");
   });
   assert.deepEqual([outcome, await takeRows()], ["applied", ["a"]]);
+});
+
+for (const isJoined of [false, true])
+  test(`Knex's commit() may fail inside a transaction that rolls back anyway, joined: ${isJoined}`, async (t) => {
+    const { handle, orm, takeRows } = await openScene(t, "Knex", isJoined ? joined : (client) => client);
+    const outcome = await handle(async (_, context) => {
+      const db = (isJoined ? orm : context.db) as Knex;
+      await db
+        .transaction(async (outer) => {
+          const inner = await outer.transaction();
+          await inner("orders").insert({ id: "undone" });
+          try {
+            await outer.raw("select 1 / 0");
+          } finally {
+            await inner.commit();
+          }
+        })
+        .catch(ignore);
+      await db("orders").insert({ id: "note" });
+    });
+    assert.deepEqual([outcome, await takeRows()], ["applied", ["note"]]);
+  });
+
+test("Knex's commit() may fail if its transaction has only read", async (t) => {
+  const { handle, orm, write, takeRows } = await openScene(t, "Knex", joined);
+  const outcome = await handle(async (_, { tx }) => {
+    const trx = await (orm as Knex).transaction();
+    await trx("orders").select();
+    await tx.query("select 1 / 0").catch(ignore);
+    await trx.commit();
+    await write("note");
+  });
+  assert.deepEqual([outcome, await takeRows()], ["applied", ["note"]]);
 });
