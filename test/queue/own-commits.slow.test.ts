@@ -6,6 +6,9 @@ import { createAdmin, defineConsumer, PermanentError, sent, type Message } from 
 import { message, quietly, shop } from "../consumer/support.ts";
 import { gate, until } from "../support/wait.ts";
 
+const inOneSlot =
+  "select 'k' || n as key from generate_series(1, 999) n where inbox.slot_of('k' || n, null) = 0";
+
 /** Starts a service with two routes and a destination, and notes the statements that it sends. */
 async function startShop(t: TestContext, onMessage: (id: string) => Promise<unknown> | void = () => {}) {
   const { url, options, closing, pool: direct } = await shop(t);
@@ -96,8 +99,6 @@ test("a message that is retried from quarantine does not wait for a slow handler
   }
   const routes = { orders: { order: "skip", handlerTimeoutMs: 600_000, handler } } as const;
   const consumer = closing(defineConsumer({ ...options, routes }));
-  const inOneSlot =
-    "select 'k' || n as key from generate_series(1, 999) n where inbox.slot_of('k' || n, null) = 0";
   const { rows } = await pool.query<{ key: string }>(inOneSlot);
   await consumer.route("orders").accept(message("bad", rows[0]!.key));
   await consumer.route("orders").accept(message("slow", rows[1]!.key));
@@ -123,8 +124,6 @@ for (const route of [undefined, "orders"])
     }
     const patient = { handlerTimeoutMs: 600_000, handler };
     const consumer = closing(defineConsumer({ ...options, routes: { orders: patient, reports: patient } }));
-    const inOneSlot =
-      "select 'k' || n as key from generate_series(1, 999) n where inbox.slot_of('k' || n, null) = 0";
     const { rows } = await pool.query<{ key: string }>(inOneSlot);
     await consumer.route("orders").accept(message("first", rows[0]!.key));
     await consumer.route("orders").accept(message("second", rows[0]!.key));

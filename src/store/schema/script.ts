@@ -56,7 +56,7 @@ ${role === undefined ? "" : grantRights(schema, role)}`;
  * It cannot release the table and row locks of earlier migrations in the same transaction. So it pauses only while nobody waits for that transaction.
  * Once someone does, it tries for ten more seconds without a pause.
  *
- * Other migrations are no traffic, and do not count. They wait for an advisory lock, for a snapshot as `create index concurrently` does, or for the row
+ * It ignores other migrations that wait. They wait for an advisory lock, for a snapshot as `create index concurrently` does, or for the row
  * in Knex's table of locks, whose name ends with `_lock`.
  */
 function lockTables(name: string): string {
