@@ -48,11 +48,10 @@ async function receive(t: TestContext, name: string, env: Record<string, string>
   return [stdout.trim().split("\n").join(" "), rows.map(({ what }) => what)];
 }
 
-test("the examples compile under strict, and each has under 60 lines of code", () => {
+test("the examples compile under strict, and each has under 60 lines", () => {
   assert.equal(examples.length, 4);
   assert.deepEqual(compileErrors(examples), []);
-  for (const example of examples)
-    assert.ok(example.split("\n").filter((line) => !/^\s*\/\//.test(line)).length < 60);
+  for (const example of examples) assert.ok(example.split("\n").length < 60);
 });
 
 test("Acme, which signs a time and takes only 200", async (t) => {
