@@ -42,10 +42,13 @@ export async function begin({ context, given, way, lane, keys, end, handles }: A
 }
 
 /**
- * Locks the keys before the claim, if there are several or one was held at the last attempt. Otherwise the ids would be held during a long
- * wait for a key, and each duplicate would wait too. Resolves with the batches to try, without the messages whose keys others have.
- * Only a single batch may go on in this transaction.
+ * Whether the keys are locked before the claim: if there are several, or one was held at the last attempt. Otherwise the ids would be held
+ * during a long wait for a key, and each duplicate would wait too.
  */
+export const locksKeysFirst = ({ keys, handles }: Attempt): boolean =>
+  keys !== undefined && ((handles && keys.turn.hasSeveral) || keys.hasMissed);
+
+/** Resolves with the batches to try, without the messages whose keys others have. Only a single batch may go on in this transaction. */
 export async function lockKeys(attempt: Attempt, { tx }: Begun): Promise<readonly Batch[]> {
   const { context, given, lane, keys, handles } = attempt;
   if (handles && keys?.turn.hasSeveral === true) {
@@ -53,7 +56,7 @@ export async function lockKeys(attempt: Attempt, { tx }: Begun): Promise<readonl
     if (held.size > 0) context.pace.missedKey();
     return withFreeKeys(context, given, { lane, held });
   }
-  if (keys?.hasMissed === true) await keys.wait.lock(tx, true);
+  await keys?.wait.lock(tx, true);
   return [given];
 }
 
