@@ -274,7 +274,10 @@ function createReceiver(
       const entry = current();
       if (entry === undefined) return;
       if (entry.complete) nextResult(entry);
-      entry.use!.description.fields = fields;
+      const { name, description } = entry.use!;
+      description.fields = fields;
+      if (name !== "" && entry.statement.format === undefined)
+        description.blankRow = Object.fromEntries(fields.map((field) => [field.name, null]));
     },
     handleDataRow(message: { fields: readonly (string | null)[] }) {
       const entry = current();
@@ -325,10 +328,10 @@ function rowOf(
   values: readonly (string | null)[],
   parserOf: PgFlightParts["parserOf"],
 ): unknown {
-  const { fields } = use!.description;
+  const { fields, blankRow } = use!.description;
   const asArray = format?.rowMode === "array";
   const list: unknown[] = [];
-  const named: Record<string, unknown> = {};
+  const named: Record<string, unknown> = { ...blankRow };
   for (let i = 0; i < fields.length; i++) {
     const { name, dataTypeID } = fields[i]!;
     const text = values[i] ?? null;
