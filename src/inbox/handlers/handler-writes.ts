@@ -98,8 +98,9 @@ export class HandlerWrites {
   }
 
   #hasLostWrites(task: Task): boolean {
-    if (closest(task.parent, (one) => one.isRolledBack) !== undefined) return false;
-    return this.#undone.some((write) => isWithin(write.task, task) && changes(write));
+    return this.#undone.some(
+      (write) => isWithin(write.task, task) && changes(write) && !mustBeGone({ ...write, task: task.parent }),
+    );
   }
 
   /** Call it when the handler has ended. */

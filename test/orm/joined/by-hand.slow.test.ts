@@ -137,13 +137,23 @@ test("Knex's commit() after its own error rolls back, as without the inbox", asy
   assert.deepEqual([outcome, await takeRows()], ["applied", ["a"]]);
 });
 
+const rollingBack = {
+  "a callback": (db: Knex, work: (outer: Knex) => Promise<void>) => db.transaction(work).catch(ignore),
+  "rollback()": async (db: Knex, work: (outer: Knex) => Promise<void>) => {
+    const outer = await db.transaction();
+    await work(outer).catch(() => outer.rollback());
+  },
+  "rollback() in a callback": (db: Knex, work: (outer: Knex) => Promise<void>) =>
+    db.transaction((outer) => void work(outer).catch((error) => outer.rollback(error))).catch(ignore),
+};
+
 for (const isJoined of [false, true])
-  test(`Knex's commit() may fail inside a transaction that rolls back anyway, joined: ${isJoined}`, async (t) => {
-    const { handle, orm, takeRows } = await openScene(t, "Knex", isJoined ? joined : (client) => client);
-    const outcome = await handle(async (_, context) => {
-      const db = (isJoined ? orm : context.db) as Knex;
-      await db
-        .transaction(async (outer) => {
+  for (const [form, rollBack] of Object.entries(rollingBack))
+    test(`Knex's commit() may fail inside a transaction that rolls back through ${form}, joined: ${isJoined}`, async (t) => {
+      const { handle, orm, takeRows } = await openScene(t, "Knex", isJoined ? joined : (client) => client);
+      const outcome = await handle(async (_, context) => {
+        const db = (isJoined ? orm : context.db) as Knex;
+        await rollBack(db, async (outer) => {
           const inner = await outer.transaction();
           await inner("orders").insert({ id: "undone" });
           try {
@@ -151,12 +161,11 @@ for (const isJoined of [false, true])
           } finally {
             await inner.commit();
           }
-        })
-        .catch(ignore);
-      await db("orders").insert({ id: "note" });
+        });
+        await db("orders").insert({ id: "note" });
+      });
+      assert.deepEqual([outcome, await takeRows()], ["applied", ["note"]]);
     });
-    assert.deepEqual([outcome, await takeRows()], ["applied", ["note"]]);
-  });
 
 test("Knex's commit() may fail if its transaction has only read", async (t) => {
   const { handle, orm, write, takeRows } = await openScene(t, "Knex", joined);
