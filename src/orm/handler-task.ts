@@ -57,6 +57,8 @@ export class Task {
   rolledBackAt?: number | undefined;
   /** For a transaction without a callback: the task that uses its object. */
   usedFrom?: Task | undefined;
+  /** Whether its code has read Knex's `executionPromise` after calling `commit()`. */
+  hasCheckedCommit?: boolean;
   /** The last transaction that `callNesting` has opened inside it. */
   lastNested?: { readonly task: Task; readonly ended: PromiseLike<void> };
   /** Set once a joined client has begun a transaction in it. */

@@ -12,5 +12,25 @@ function followTransaction(trx: object, task: Task): object {
   followKnexClient(client);
   for (const name of ["query", "stream", "transaction"])
     replaceMethod(client, name, (call, args) => asPartOf(task, () => call(args)));
+  followCommitCheck(trx, task);
   return trx;
+}
+
+/**
+ * Knex's `commit()` resolves even if it fails, so careful code then awaits `executionPromise`. An earlier read of that promise proves
+ * nothing: it is usually a hook that only waits for success.
+ */
+function followCommitCheck(trx: object, task: Task): void {
+  replaceMethod(trx, "commit", (call, args) => {
+    let promise: unknown = Object.getOwnPropertyDescriptor(trx, "executionPromise")?.value;
+    if (promise !== undefined && task.isInCallback)
+      Object.defineProperty(trx, "executionPromise", {
+        get() {
+          task.hasCheckedCommit = true;
+          return promise;
+        },
+        set: (given: unknown) => void (promise = given),
+      });
+    return call(args);
+  });
 }

@@ -98,6 +98,7 @@ export class HandlerWrites {
   }
 
   #hasLostWrites(task: Task): boolean {
+    if (task.hasCheckedCommit === true) return false;
     return this.#undone.some(
       (write) => isWithin(write.task, task) && changes(write) && !mustBeGone({ ...write, task: task.parent }),
     );

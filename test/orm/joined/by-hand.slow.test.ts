@@ -4,7 +4,7 @@ import test from "node:test";
 import type { Knex } from "knex";
 import { sql, type Kysely } from "kysely";
 import { ignore } from "../../../src/errors.ts";
-import { afterCommit, joined } from "../../../src/joined.ts";
+import { afterCommit, detached, joined } from "../../../src/joined.ts";
 import { gate } from "../../support/wait.ts";
 import { fail, openScene } from "./scene.ts";
 
@@ -178,3 +178,60 @@ test("Knex's commit() may fail if its transaction has only read", async (t) => {
   });
   assert.deepEqual([outcome, await takeRows()], ["applied", ["note"]]);
 });
+
+test("a handler may write again if it checks Knex's commit() through executionPromise", async (t) => {
+  const { handle, orm, write, takeRows } = await openScene(t, "Knex", joined);
+  const outcome = await handle(async () => {
+    const trx = await (orm as Knex).transaction();
+    await trx("orders").insert({ id: "first" });
+    await (orm as Knex).raw("select 1 / 0").catch(ignore);
+    await trx.commit();
+    await assert.rejects(trx.executionPromise, { code: "25P02" });
+    await write("second");
+  });
+  assert.deepEqual([outcome, await takeRows()], ["applied", ["second"]]);
+});
+
+type Work = (trx: Knex) => Promise<void>;
+
+/** Ways to run work and commit by hand that resolve even if the commit fails. */
+const unchecked = {
+  "a callback hands it out, as in Objection's startTransaction": async (db: Knex, work: Work) => {
+    const trx = await new Promise<Knex.Transaction>((resolve, reject) => {
+      db.transaction((given) => resolve(given)).catch(reject);
+    });
+    await work(trx).then(trx.commit);
+  },
+  "its callback reports success itself": (db: Knex, work: Work) =>
+    new Promise((resolve, reject) => {
+      db.transaction((trx) => work(trx).then(trx.commit).then(resolve)).catch(reject);
+    }),
+  "a hook waits for its success": async (db: Knex, work: Work) => {
+    const trx = await db.transaction();
+    trx.executionPromise.then(fail, ignore);
+    await work(trx).then(trx.commit);
+  },
+  "the commit is detached": async (db: Knex, work: Work) => {
+    const trx = await db.transaction();
+    await work(trx);
+    await detached(() => trx.commit());
+  },
+};
+
+for (const [form, commit] of Object.entries(unchecked))
+  test(`a message fails if a transaction of Knex cannot commit, and ${form}`, async (t) => {
+    const { handle, orm, takeRows } = await openScene(t, "Knex", joined);
+    const outcome = await handle(async () => {
+      const [written, aborted] = [gate(), gate()];
+      const committed = commit(orm as Knex, async (trx) => {
+        await trx("orders").insert({ id: "a" });
+        written.open();
+        await aborted.opened;
+      });
+      await written.opened;
+      await (orm as Knex).raw("select 1 / 0").catch(aborted.open);
+      await committed;
+    });
+    assert.match(outcome, /^handler-failed: A nested transaction rolled back, and undid a write/);
+    assert.deepEqual(await takeRows(), []);
+  });
