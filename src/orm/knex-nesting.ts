@@ -24,7 +24,7 @@ function followCommitCheck(trx: object, task: Task): void {
   replaceMethod(trx, "commit", (call, args) => {
     let promise: unknown = Object.getOwnPropertyDescriptor(trx, "executionPromise")?.value;
     if (promise !== undefined && task.isInCallback)
-      Object.defineProperty(trx, "executionPromise", {
+      Reflect.defineProperty(trx, "executionPromise", {
         get() {
           task.hasCheckedCommit = true;
           return promise;

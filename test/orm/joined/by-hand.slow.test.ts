@@ -235,3 +235,14 @@ for (const [form, commit] of Object.entries(unchecked))
     assert.match(outcome, /^handler-failed: A nested transaction rolled back, and undid a write/);
     assert.deepEqual(await takeRows(), []);
   });
+
+test("a frozen transaction of Knex commits", async (t) => {
+  const { handle, orm, takeRows } = await openScene(t, "Knex", joined);
+  const outcome = await handle(async () => {
+    const trx = await (orm as Knex).transaction();
+    Object.freeze(trx);
+    await trx("orders").insert({ id: "a" });
+    await trx.commit();
+  });
+  assert.deepEqual([outcome, await takeRows()], ["applied", ["a"]]);
+});
