@@ -1,5 +1,4 @@
 // An ignored message has not used up its id. So it goes to its route as the sender's repeat would, and the claim lets only one of them through.
-import { withRoute } from "../inbox/routing/declared-route.ts";
 import { codeOf, invalidOption } from "../errors.ts";
 import type { Processed } from "../inbox/outcome.ts";
 import { eventOf } from "../message/copy-name.ts";
@@ -86,14 +85,13 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
   for await (const _ of historyEntries(history, filter, { erased: "only" })) leftOut.erased++;
 
   async function apply(decider: Decider, warn: (text: string) => void): Promise<ApplyReport> {
-    const { handler, storesAs: source } = route;
     // These messages have no offset any more, and an operator's command sends no dead letters.
     const hasOffsets = route.options.protect?.kind === "offsets";
-    const options = withRoute(
-      { ...route.options, ...(hasOffsets && { protect: undefined }) },
-      { deadLetters: undefined },
-    );
-    const inbox = hasOffsets || route.definition.deadLetters ? route.inboxWith(options) : route.inbox;
+    const changes = {
+      route: { ...route.options.route, deadLetters: undefined },
+      ...(hasOffsets && { protect: undefined }),
+    };
+    const engine = hasOffsets || route.definition.deadLetters ? route.engineWith(changes) : route.engine;
     const subject = {
       consumer,
       history: "ignored",
@@ -122,14 +120,14 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
         counts.heldBack++;
         continue;
       }
-      const processed = (await inbox.processBatch([message], handler, { source }))[0]!;
+      const processed = (await engine.processBatch([message]))[0]!;
       if ((paused = codeOf(processed.error) === "consumer-paused")) break;
       const fate = (await isPassedOver(history, message)) ? "stillIgnored" : fateOf(processed);
       counts[fate]++;
       if (fate !== "failed") continue;
       if (key !== undefined) failedKeys.add(key);
       if (counts.failed <= 10)
-        warn(`${showValue(message.id)} was not applied: ${inbox.log.textOf(processed.error)}`);
+        warn(`${showValue(message.id)} was not applied: ${engine.log.textOf(processed.error)}`);
     }
     await amendDecision(store, decision, { appliedFromHistory: counts.applied });
     const unapplied = counts.failed + counts.heldBack + (paused ? left + 1 : 0);

@@ -1,19 +1,20 @@
 import { InboxError } from "../errors.ts";
-import type { Answer, Answers, RequestMark } from "../inbox/calls/answers.ts";
+import type { Answer } from "../inbox/calls/answers.ts";
 import { rollsBack, statementsOf, type HandlerContext, type MessageHandler } from "../inbox/handler.ts";
 import { Refused } from "../inbox/failure/failure-policy.ts";
 import { slipIn } from "../inbox/handlers/dropped-work.ts";
 import { isNotTaken, notTakenResult } from "../inbox/handlers/ignoring.ts";
 import { notesOf } from "../message/create-message.ts";
-import { ensureRequestState, requestStateOf } from "../inbox/stored-webhooks/request-state.ts";
-import type { Message, Received } from "../message/message.ts";
+import { requestStateOf } from "../inbox/stored-webhooks/request-state.ts";
+import type { Message } from "../message/message.ts";
 import { senderIn } from "../message/senders/sender.ts";
 import type { Log } from "../observe/log.ts";
 import { isThenable } from "../util/is-thenable.ts";
-import { withRequest, type AnyRequest } from "../webhooks/read/served-request.ts";
+import type { Exchange, Keeping } from "../webhooks/exchange.ts";
+import { withRequest } from "../webhooks/read/served-request.ts";
 import { isResponse } from "../webhooks/answer/stored-response.ts";
 
-/** What a route or a receiver adds to its handler. */
+/** What a route adds to its handler. */
 export interface Binding {
   /** Returns the request of a message whose sender is not waiting any more, if it had one. */
   readonly requestOf: (message: Message) => Request | undefined;
@@ -22,47 +23,22 @@ export interface Binding {
    * same is true, but the route was released with committing it. `commits`: it is the caller's final answer.
    */
   readonly refusal: "fails" | "warns" | "commits";
-  /** Whether a response that is not sent is the handler's result. */
+  /** Whether a response is the result of a call, such as `process`. */
   readonly returnsResponse: boolean;
   readonly log: Log;
+  /** Whether a waiting request is for this handler. */
+  readonly isOwn?: ((exchange: Exchange) => boolean) | undefined;
   /** Says how to store the response to a message whose sender is not waiting, for its repeat. */
   readonly keepingOf?: ((message: Message) => Keeping | undefined) | undefined;
-}
-
-/** A request that waits for the outcome of its messages. */
-export interface Exchange {
-  /** The bound handler that it is for. A handler may pass its message on to another route. */
-  readonly handler: object;
-  readonly request: AnyRequest;
-  /** Set if the request gets a stored response. */
-  readonly keeping?: Keeping | undefined;
-}
-
-/** How a response is stored in the transaction that applies the message. So if the process dies, a retry finds either both or neither. */
-export interface Keeping {
-  readonly answers: Answers;
-  /** Shows other processes that this request is running. */
-  readonly mark: RequestMark | undefined;
-  /** Returns what to store, given the handler's response, if it has one. */
-  readonly answerFor: (response: Response | undefined) => Promise<Answer | undefined> | undefined;
-  /** Whether each request needs its stored response, also if no handler takes it. */
-  readonly isRequired: boolean;
-  /** What the last try has stored. */
-  answer?: Answer | undefined;
 }
 
 const halfDone =
   "The sender takes that as a failure, and sends the webhook again. But the handler's changes are committed, and it will not run again. " +
   "Throw an error to roll them back, or return a 2xx status. A route with a sender, such as webhook: stripe({ secret }), rolls them back.";
 
-/** Chooses `Binding.refusal` for the options of a webhook or a receiver. Only a webhook's sender repeats what was refused. */
+/** Chooses `Binding.refusal` for the options of a webhook. Only a webhook's sender repeats what was refused. */
 export const refusalOf = (options: object | undefined, isWebhook: boolean): Binding["refusal"] =>
   !isWebhook ? "commits" : senderIn(options) === undefined ? "warns" : "fails";
-
-/** Tells the bound handler of these messages about their request. */
-export function noteExchange(messages: readonly Received[], exchange: Exchange): void {
-  for (const message of messages) ensureRequestState(message).exchange = exchange;
-}
 
 /**
  * Returns the one function that the inbox calls for a handler, however a message came. It gives the handler its request, and reads a
@@ -72,17 +48,18 @@ export function bindHandler<Data, Context extends HandlerContext>(
   handler: (message: Message<Data>, context: Context) => unknown,
   binding: Binding,
 ): MessageHandler<Data> {
-  const bound: MessageHandler<Data> = (message, context) => {
+  return (message, context) => {
     const before = notesOf(message);
+    const noted = requestStateOf(message)?.exchange as Exchange | undefined;
+    const exchange = noted !== undefined && binding.isOwn?.(noted) === true ? noted : undefined;
+    const isOfCall = exchange === undefined && before?.taken === undefined;
     // A wrapper may call `byType`, and then answer by itself.
     const read = (value: unknown): unknown => {
-      const result = readResult(value, binding);
+      const result = readResult(value, binding, isOfCall);
       const notes = notesOf(message);
       const isIgnored = notes !== before && notes?.ignored === true && notes.hasHandler !== true;
       return isIgnored && (value === undefined || isResponse(value)) ? notTakenResult() : result;
     };
-    const noted = requestStateOf(message)?.exchange as Exchange | undefined;
-    const exchange = noted?.handler === bound ? noted : undefined;
     const request = exchange?.request ?? binding.requestOf(message);
     // Not a copy, which would make the context's signal.
     if (request !== undefined) withRequest(context, request);
@@ -102,17 +79,16 @@ export function bindHandler<Data, Context extends HandlerContext>(
       whenSettled(held, () => finish(value)),
     );
   };
-  return bound;
 }
 
 /** The same for a handler of several messages, which has no request. */
 export const bindBatch =
   <Given extends readonly unknown[]>(handleBatch: (...given: Given) => unknown, binding: Binding) =>
   (...given: Given): unknown =>
-    whenSettled(handleBatch(...given), (value) => readResult(value, binding));
+    whenSettled(handleBatch(...given), (value) => readResult(value, binding, true));
 
 /** Throws if the result is a response which says that the handler has failed. */
-function readResult(value: unknown, { refusal, returnsResponse, log }: Binding): unknown {
+function readResult(value: unknown, { refusal, returnsResponse, log }: Binding, isOfCall: boolean): unknown {
   if (!isResponse(value)) return value;
   const { status } = value;
   if (status < 200 || status > (refusal === "fails" ? 299 : 499)) {
@@ -121,7 +97,7 @@ function readResult(value: unknown, { refusal, returnsResponse, log }: Binding):
   }
   if (status > 299 && refusal === "warns")
     log.warnOnce(`A handler has answered a webhook with the status ${status}. ${halfDone}`);
-  return returnsResponse ? value : undefined;
+  return returnsResponse && isOfCall ? value : undefined;
 }
 
 interface Kept {

@@ -1,7 +1,7 @@
 import { bindBatch, bindHandler, refusalOf, type Binding } from "./bind-handler.ts";
 import { secretHeadersOf } from "../webhooks/http-options.ts";
 import { requestOf } from "../webhooks/keep/stored-request.ts";
-import { mayHaveBeenRequest, webhookSources } from "../inbox/stored-webhooks/webhook-rules.ts";
+import { mayHaveBeenRequest } from "../inbox/stored-webhooks/webhook-rules.ts";
 import type { Handler } from "../inbox/handler.ts";
 import { storedName } from "../inbox/routing/source-names.ts";
 import { copiesWithin } from "../message/copy-name.ts";
@@ -13,7 +13,13 @@ import { senderIn } from "../message/senders/sender.ts";
 import { requestIn } from "../message/stored-webhook.ts";
 import type { Log } from "../observe/log.ts";
 import type { AnyRoute } from "./check-definition.ts";
-import { messageView, throughView, type MessageView } from "./json-values.ts";
+import { messageView, throughView } from "./json-values.ts";
+
+/** What a route's receiver knows about the requests of its messages. */
+export interface Receiving extends Pick<Binding, "isOwn" | "keepingOf"> {
+  /** Returns the request of a sender that has repeated a stored message, and is waiting. */
+  readonly repeatOf: (message: Message) => Request | undefined;
+}
 
 /** What a route's definition means, without a database. */
 export interface ReadRoute {
@@ -21,9 +27,10 @@ export interface ReadRoute {
   /** See `namesOf`. */
   readonly names: readonly string[];
   readonly format: Format | undefined;
-  /** Binds the route's handler, or one that stands in for it in a replay. See `bindHandler`. */
-  readonly bind: (handler: Handler) => Handler;
-  readonly view: MessageView;
+  /** Whether its stored messages are webhooks. Requests with AS4 or an Idempotency-Key are not. */
+  readonly storesWebhooks: boolean;
+  /** Binds the route's handler, or one that stands in for it in a replay. Only the first has requests that wait for it. See `bindHandler`. */
+  readonly bind: (handler: Handler, receiving?: Receiving) => Handler;
   /** The route's `ignore`, which gets a message as the handler does. */
   readonly ignore: AnyRoute["ignore"];
 }
@@ -55,24 +62,31 @@ export function routeOf(
     return stored !== undefined && isOwn(stored.source);
   }
 
-  const binding: Binding = {
-    requestOf: (message) =>
-      webhook !== undefined && wasRequest(message) ? requestOf(message, secretHeadersOf(webhook)) : undefined,
-    refusal: refusalOf(webhook, isWebhook),
-    returnsResponse: (definition.keepResults ?? keepResults) !== true,
-    log,
-  };
-
+  const storedRequest = (message: Message): Request | undefined =>
+    webhook !== undefined && wasRequest(message) ? requestOf(message, secretHeadersOf(webhook)) : undefined;
   const view = messageView(name, definition.decodeJsonValues, log);
 
-  function bind(given: Handler): Handler {
+  function bind(given: Handler, receiving?: Receiving): Handler {
+    const binding: Binding = {
+      requestOf: (message) => receiving?.repeatOf(message) ?? storedRequest(message),
+      isOwn: receiving?.isOwn,
+      keepingOf: receiving?.keepingOf,
+      refusal: refusalOf(webhook, isWebhook),
+      returnsResponse: (definition.keepResults ?? keepResults) !== true,
+      log,
+    };
     const handler = throughView(given, view);
-    if (typeof handler !== "function")
-      return { handleBatch: bindBatch(handler.handleBatch.bind(handler), binding) };
-    const bound = bindHandler(handler, binding);
-    if (isWebhook) webhookSources.set(bound, names);
-    return bound;
+    return typeof handler === "function"
+      ? bindHandler(handler, binding)
+      : { handleBatch: bindBatch(handler.handleBatch.bind(handler), binding) };
   }
 
-  return { definition, names, format, bind, view, ignore: ignore && ((message) => ignore(view(message))) };
+  return {
+    definition,
+    names,
+    format,
+    storesWebhooks: isWebhook,
+    bind,
+    ignore: ignore && ((message) => ignore(view(message))),
+  };
 }

@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { destinationNames } from "../relay/destination-names.ts";
-import { receiverOptionNames } from "../webhooks/option-names.ts";
+import { webhookOptionNames } from "../webhooks/option-names.ts";
 import { InboxError, invalidOption } from "../errors.ts";
 import { checkHandler } from "../inbox/handler.ts";
 import { inboxOptionNames, retentionFrom } from "../inbox/options.ts";
@@ -71,10 +71,8 @@ const routeNames: OptionNames<AnyRoute> = {
   kept: true,
 };
 
-const { inbox: _5, handler: _6, identity: _7, source: _8, ...ofReceiver } = receiverOptionNames;
-
 /** The options of a route's `webhook`. */
-export const webhookNames: OptionNames<Webhook> = { ...ofReceiver, path: true, receiver: true };
+export const webhookNames: OptionNames<Webhook> = { ...webhookOptionNames, path: true, receiver: true };
 
 const { maxBatch: _9, ...ofDelivery } = destinationNames;
 const ownNames: OptionNames<OwnDestination> = {

@@ -8,7 +8,6 @@ import { runDueWith, type DueReport, type RunDueOptions } from "../service/run-d
 import type { Service } from "../service/service.ts";
 import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
-import type { Added } from "../util/added.ts";
 import { checkDefinition, makesPool } from "./check-definition.ts";
 import { recordRetention } from "./clean-without-routes.ts";
 import { consumerOutbox, type ConsumerOutbox } from "./consumer-outbox.ts";
@@ -24,7 +23,7 @@ import { resolveRoutes } from "./with-sender.ts";
 
 /** A declared consumer. It makes its pool at the first call that needs it. `Name`: the names of its routes. `Effects`: what it can send. */
 export interface Consumer<Name extends string = string, Effects extends Addressed = Addressed>
-  extends AsyncDisposable, Added<WithOutbox<Effects>> {
+  extends AsyncDisposable, WithOutbox<Effects> {
   /** The consumer's name. */
   readonly name: string;
   /**

@@ -83,8 +83,7 @@ export class EntryRoutes {
   /** Runs the handler of the entry's route on a message, and rolls everything back. */
   async dryRun(entry: QuarantineRow, message: Message, options?: DryRunOptions): Promise<DryRun> {
     const route = await this.routeOf(entry);
-    // The route's own inbox could record a rename that has not been deployed yet.
-    const inbox = route.inboxWith({ formerConsumer: undefined });
-    return inbox.dryRun(message, route.handler, options);
+    // The route's own engine could record a rename that has not been deployed yet.
+    return route.engineWith({ formerConsumer: undefined }).dryRun(message, options);
   }
 }

@@ -18,7 +18,6 @@ import { openPartsOf, type Consumer } from "./define-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
 import type { ForSource } from "./route-definition.ts";
 import { openRouteOf } from "./route.ts";
-import { withRoute } from "../inbox/routing/declared-route.ts";
 
 /** What a replay of a declared consumer reads. */
 export interface RouteReplayPlanOptions<Name extends string = string> extends Pick<
@@ -123,14 +122,18 @@ export async function openReplay(
       policy,
       source: ofRoute(route.name, source),
       handler: handler === undefined ? route.handler : route.bind(handler as Handler),
-      // With their symbols, so that stored messages carry the route's name, and effects have the same tenants as the original's.
-      inbox: withRoute(byIds ? { ...route.options, protect: undefined } : route.options, {
-        // Another handler may take types that the route's own ignores.
-        ...(handler !== undefined && { handler }),
-        // The original's history has these messages already.
-        ...(!isOwn && { historyMs: undefined }),
-        deadLetters: undefined,
-      }),
+      inbox: {
+        ...route.options,
+        ...(byIds && { protect: undefined }),
+        route: {
+          ...route.options.route,
+          // Another handler may take types that the route's own ignores.
+          ...(handler !== undefined && { handler }),
+          // The original's history has these messages already.
+          ...(!isOwn && { historyMs: undefined }),
+          deadLetters: undefined,
+        },
+      },
       allowMissingTenant: given.allowMissingTenant,
     },
     basis: declaredBasis({ home, allowDoubts, allowMissingSchema }),

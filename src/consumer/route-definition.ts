@@ -1,8 +1,9 @@
-import type { HttpReceiverOptions } from "../webhooks/http-options.ts";
+import type { ofRoute, ReceiverRoute } from "../webhooks/receiver-route.ts";
+import type { WebhookOptions } from "../webhooks/http-options.ts";
 import type { HttpReceiver } from "../webhooks/receiver.ts";
 import type { VerifyOption } from "../webhooks/verify/verify.ts";
-import type { HandlerContext, MessageHandler } from "../inbox/handler.ts";
-import type { DataOf, Inbox } from "../inbox/inbox.ts";
+import type { HandlerContext } from "../inbox/handler.ts";
+import type { DataOf } from "../inbox/given.ts";
 import type { InboxOptions } from "../inbox/options.ts";
 import type { RunOptions } from "../inbox/run/run.ts";
 import type { Source } from "../inbox/source.ts";
@@ -44,16 +45,12 @@ export type MakeSource = (route: ForSource, setup: Setup) => Source | Promise<So
 
 /** The options that a route gives to a receiver. Pass them on: `pubsubPush({ ...route, verify })`. */
 export interface ForReceiver extends ForSource {
-  /** The route's inbox. */
-  readonly inbox: Inbox;
-  /** The route's handler. */
-  readonly handler: MessageHandler<unknown, never>;
-  /** The name under which the route's messages wait. */
-  readonly source: string;
+  /** Leads the receiver's messages to the route's handler. */
+  readonly [ofRoute]: ReceiverRoute;
 }
 
 /** How a route takes HTTP requests. */
-export interface Webhook extends Omit<HttpReceiverOptions, "inbox" | "handler" | "identity" | "source"> {
+export interface Webhook extends WebhookOptions {
   /** Where `start` serves it. Default: `/webhooks/` and the route's name. */
   readonly path?: string | undefined;
   /** How to check that a request is genuine. `false`: a proxy in front has checked it. Required, unless you give a sender, `principal` or `receiver`. */

@@ -22,12 +22,12 @@ export function routeLambda(route: Route, options: RouteLambdaOptions = {}): Sqs
     true,
   );
   return async (event, context) => {
-    const { inbox, handler, format, definition, storesAs } = await openRouteOf(route);
+    const { engine, format, definition } = await openRouteOf(route);
     if (format === undefined)
       throw invalidOption(
         `routes.${route.name}: sqsLambda needs a format, such as formats.sqs({ idPath: "/eventId", producer: "shop" }).`,
       );
     const own = { identity: format, tenant: definition.tenant, reportBatchItemFailures, answerBeforeMs };
-    return createSqsLambda(inbox, handler, { ...own, storesAs })(event, context);
+    return createSqsLambda(engine, own)(event, context);
   };
 }

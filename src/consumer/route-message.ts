@@ -1,6 +1,6 @@
 import { invalidOption } from "../errors.ts";
 import { receive } from "../inbox/calls/receive.ts";
-import type { Given } from "../inbox/inbox.ts";
+import type { Given } from "../inbox/given.ts";
 import type { Source } from "../inbox/source.ts";
 import { changeMessage, withOrigin } from "../message/create-message.ts";
 import type { Format, RawDelivery } from "../message/formats/format.ts";
@@ -81,7 +81,7 @@ function noteInferredProducer(route: OpenRoute, message: Message): void {
   // `route.fetch` answers at any path, so each path may be right.
   if (found.producer !== anyChannel || (webhook !== undefined && producer.startsWith("/"))) return;
   const isByPath = webhook !== undefined && webhook.receiver === undefined;
-  route.inbox.log.warnOnce(
+  route.log.warnOnce(
     `The format of the route ${route.name} names no producer, so a delivery has its ${isByPath ? `path, such as ${showValue(route.path)},` : "topic or queue"} as the producer. ` +
       "A message from code with another producer may be applied a second time. Give that same producer to the format and to the message.",
   );

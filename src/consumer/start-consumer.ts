@@ -1,4 +1,3 @@
-import type { HttpReceiver } from "../webhooks/receiver.ts";
 import { takesServed, takingServed } from "../webhooks/read/served-request.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import { storedName } from "../inbox/routing/source-names.ts";
@@ -7,7 +6,7 @@ import type { Work } from "../inbox/run/work.ts";
 import { allPaths, pathsIn } from "../message/former-paths.ts";
 import { showValue } from "../message/show-value.ts";
 import { checkNames } from "../options/known-options.ts";
-import { startService, type Service, type ServiceOptions } from "../service/service.ts";
+import { startService, type ServedReceiver, type Service, type ServiceOptions } from "../service/service.ts";
 import { homeStore } from "../store/many-schemas/schema-stores.ts";
 import { findLoss } from "../store/schema/check-schema.ts";
 import { ping } from "../store/ping.ts";
@@ -86,7 +85,7 @@ function usualPort(hasWebhooks: boolean): number | false {
 }
 
 async function partsOf(opened: OpenConsumer): Promise<ServiceOptions> {
-  const receivers: Record<string, HttpReceiver> = {};
+  const receivers: Record<string, ServedReceiver> = {};
   const runs: Record<string, () => Run | Work> = {};
   const readers = new Map<string, OpenRoute>();
   for (const route of opened.routes.values()) {
@@ -104,7 +103,7 @@ async function partsOf(opened: OpenConsumer): Promise<ServiceOptions> {
 }
 
 /** The service starts the worker of a receiver, which must have the route's options. */
-function receiverOf(route: OpenRoute): HttpReceiver {
+function receiverOf(route: OpenRoute): ServedReceiver {
   const receiver = route.receiver();
   const pass = (request: Request): Promise<Response> => receiver(request);
   return Object.assign(takesServed(receiver) ? takingServed(pass) : pass, {

@@ -1,11 +1,9 @@
-import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { alarmFrom } from "../doctor/alarm.ts";
 import { trueOrFalse } from "../options/known-options.ts";
 import { fingerprintMode } from "../message/fingerprint.ts";
 import { createGate } from "../queue/gate.ts";
 import { RecentOutcomes } from "../queue/recent-outcomes.ts";
 import { checkStore } from "../store/check-store.ts";
-import type { Store } from "../store/store.ts";
 import { storeWith } from "../store/transaction/orm-transaction.ts";
 import { KeyOwners } from "./attempt/key-owners.ts";
 import { Upkeep } from "./maintenance/upkeep.ts";
@@ -15,45 +13,39 @@ import { DroppedWork } from "./handlers/dropped-work.ts";
 import { createHandlerUsage } from "./handlers/handler-usage.ts";
 import { createIdentify } from "./identify.ts";
 import { InFlight } from "./in-flight.ts";
-import type { Limits } from "./limits.ts";
-import { settingsFrom, type InboxOptions, type InboxSettings } from "./options.ts";
+import { settingsFrom, type EngineOptions, type InboxSettings } from "./options.ts";
 import { OutcomeTally } from "./report/outcome-tally.ts";
 import { Pace } from "./worker/pace.ts";
 import { Sharing } from "./sharing/sharing.ts";
 import { watchIds } from "./report/watch-ids.ts";
 import { HandlerBreakers } from "./breaker/handler-breaker.ts";
 import { Pause } from "./worker/pause.ts";
-import { noSource } from "./routing/source-names.ts";
-import type { LaneContext } from "./lane-context.ts";
+import type { LaneContext, Role } from "./lane-context.ts";
 import type { Share } from "./share.ts";
 
 /** Checks the options, and makes the context for calls such as `process`: what fails is answered to the caller. */
-export function createContext(
-  options: InboxOptions<StandardSchemaV1 | undefined>,
-  limits: Limits,
-  share: Share,
-): LaneContext {
-  const settings = settingsFrom(options, limits);
+export function createContext(options: EngineOptions, role: Role, share: Share): LaneContext {
+  const settings = settingsFrom(options);
   const { consumer } = options;
   checkStore(options.store);
   const store = storeWith(options.store, settings.orm, (text) => settings.log.warnOnce(text));
   const mode = fingerprintMode(options.fingerprint);
-  const { log } = settings;
+  const { log, limits } = settings;
   store.driver.warnThrough?.((text) => log.warnOnce(text));
   for (const text of settings.orm?.warnings(store.schema) ?? []) share(text, () => log).warnOnce(text);
   const pace = new Pace(settings, limits.slowStart);
   const keyOwners = new KeyOwners(consumer, settings.formerConsumer);
   const breakers = new HandlerBreakers(settings, { store, queue: consumer, log });
   const { pause, tally, ids, upkeep } = share(`upkeep ${store.schema}`, () =>
-    upkeepOf(options, store, settings),
+    upkeepOf(options, { store, role }, settings),
   );
   return {
     store,
     name: { consumer, handlerVersion: options.handlerVersion ?? "1" },
     keyOwners,
     settings,
-    source: noSource,
-    pause: pause.ofRoute(settings.route?.name),
+    role,
+    pause: pause.ofRoute(settings.route.name),
     breakers,
     payloadSchema: options.payloadSchema,
     identify: createIdentify(
@@ -92,11 +84,13 @@ export function createContext(
 
 /** Makes what a consumer has once in a schema, however many routes it has. */
 function upkeepOf(
-  { consumer, onProblem }: Pick<InboxOptions, "consumer" | "onProblem">,
-  store: Store,
+  { consumer, onProblem }: EngineOptions,
+  { store, role }: Pick<LaneContext, "store" | "role">,
   { log, limits, route, formerConsumer, retentionMs }: InboxSettings,
 ): Pick<LaneContext, "pause" | "tally" | "ids" | "upkeep"> {
-  const tally = new OutcomeTally({ store, consumer, everyMs: limits.tallyEveryMs, log, watch: route?.watch });
+  // A detour has the name of a consumer, but must not report routes.
+  const watch = role === "detour" ? undefined : route.watch;
+  const tally = new OutcomeTally({ store, consumer, everyMs: limits.tallyEveryMs, log, watch });
   const ids = watchIds(consumer, tally, log);
   const upkeep = new Upkeep({
     ids,

@@ -9,13 +9,13 @@ import type { LaneContext } from "./lane-context.ts";
 
 /** The statement that adds messages to the history of their route. Send it in their transaction. `undefined`: there is nothing to keep. */
 export function historyOf(
-  { store, name, settings: { route }, isStandIn }: LaneContext,
+  { store, name, settings: { route }, role }: LaneContext,
   outcome: HistoryOutcome,
   batch: Batch,
 ): Promise<Statement> | undefined {
-  if (route?.historyMs === undefined || batch.length === 0) return undefined;
+  if (route.historyMs === undefined || batch.length === 0) return undefined;
   // A stand-in only hands its messages to the schema that applies them.
-  if (isStandIn === true && outcome === "applied") return undefined;
+  if (role !== "own" && outcome === "applied") return undefined;
   const messages = batch.map(outcome === "ignored" ? keptIgnored : kept);
   return historyStatement(store, { ...name, source: route.storesAs, outcome, messages });
 }

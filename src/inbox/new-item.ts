@@ -4,6 +4,25 @@ import { createItem, type Item, type ItemOrigin } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
 import { readEntity } from "./claim/read-version.ts";
 
+/** Makes an item of a message that has just arrived, and is for the route's handler now. */
+export function itemToHandle(context: LaneContext, message: Message, origin: Arrival): Item {
+  const { route, storesWebhooks } = context.settings;
+  const { source = route.storesAs, onSettled, delivery, caller, scope, limit, suspect } = origin;
+  const isAmongWebhooks = storesWebhooks;
+  return newItem(context, message, {
+    source,
+    isAmongWebhooks,
+    onSettled,
+    delivery,
+    caller,
+    scope,
+    limit,
+    suspect,
+  });
+}
+
+type Arrival = Omit<ItemOrigin, "source"> & { readonly source?: string | undefined };
+
 /** Makes an item of a message that has just arrived. */
 export function newItem(
   { identify, settings: { protect, log } }: LaneContext,

@@ -23,7 +23,7 @@ export interface StoredRequest {
   readonly source: string | undefined;
   /** See `FormatNotes.sentInOrder`. */
   readonly sentInOrder: boolean;
-  /** Set for `keepFailed` of the lower-level calls, which promises that later messages wait for a retry. */
+  /** Stored by `httpReceiver` up to 0.12.0, whose `keepFailed` promised that later messages wait for a retry. */
   readonly keepsOrder: boolean;
   /** Whether its sender was told to repeat it. */
   readonly isCopy: boolean;
@@ -36,14 +36,12 @@ export interface WebhookRequest {
   readonly request: Pick<Request, "method" | "url" | "headers">;
   /** The stored name of its receiver. */
   readonly source: string;
-  /** See `StoredRequest`. */
-  readonly keepsOrder: boolean;
 }
 
 /** The headers to store with a webhook. It gets one more, whichever way it comes to be stored. */
 export function headersToStore(
   message: Message,
-  { request, source, keepsOrder }: WebhookRequest,
+  { request, source }: WebhookRequest,
   isCopy: boolean | undefined,
 ): Message["headers"] {
   const { headers } = message;
@@ -51,7 +49,7 @@ export function headersToStore(
   const dropped = [...request.headers].flatMap(([name, value]) =>
     headers[name] === value || name === requestHeader ? [] : [name],
   );
-  const more = JSON.stringify({ source, dropped, sentInOrder, keepsOrder, isCopy });
+  const more = JSON.stringify({ source, dropped, sentInOrder, isCopy });
   return { ...headers, [requestHeader]: `${request.method} ${request.url} ${more}` };
 }
 

@@ -2,7 +2,6 @@ import { invalidOption } from "../errors.ts";
 import { errorToLog } from "../message/error-text.ts";
 import { printable } from "../message/show-value.ts";
 import { namesOf } from "./reason.ts";
-import { toChannel } from "./to-channel.ts";
 
 /** Takes log lines. `console`, pino and winston fit. */
 export interface Logger {
@@ -99,9 +98,6 @@ export function createLog(logger: Logger = stderrLogger, seals = false): Log {
 
   function write(level: keyof Logger, text: string): void {
     const line = printable(text.length > maxCharacters ? `${text.slice(0, maxCharacters)}…` : text);
-    const heard =
-      (level === "warn" || level === "error") && toChannel("transactional-inbox:warning", { message: line });
-    if (heard && logger === stderrLogger) return;
     try {
       const returned: unknown = logger[level](line);
       // An async logger that rejects must not end the process either.

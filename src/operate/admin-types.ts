@@ -14,7 +14,6 @@ import type { EraseSearch } from "../store/retention/find-to-erase.ts";
 import type { RetentionScope } from "../store/retention/set-window.ts";
 import type { Stuck } from "../store/stuck/stuck.ts";
 import type { CancelAnswer } from "../store/effects/cancel.ts";
-import type { Added } from "../util/added.ts";
 import type { CancelledMatching, CancelMatchingOptions } from "./cancel-matching.ts";
 import type { CancelSearch } from "./plan-cancel.ts";
 import type { EffectName } from "./effect-results.ts";
@@ -78,7 +77,7 @@ export interface EraseOptions {
  * What people see and decide: for the commands, for a console, or for a page of your own. Messages and effects are handled
  * alike: a message waits for its `consumer`, an effect for its `destination`.
  */
-export interface Admin extends Added<AdminAdditions> {
+export interface Admin extends AdminAdditions {
   /** How each consumer and each destination is doing. */
   status(): Promise<readonly QueueStatus[]>;
   /** What each consumer is doing now, and when it last applied a message. */

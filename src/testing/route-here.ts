@@ -7,18 +7,12 @@ import type { Handler } from "../inbox/handler.ts";
 import { injectionOf } from "../inbox/handlers/injection.ts";
 import { createLog } from "../observe/log.ts";
 import { within } from "../util/within.ts";
-import {
-  consumerOn,
-  openPool,
-  silent,
-  type CertifiedHandler,
-  type Consumer,
-  type Place,
-} from "./consumer.ts";
+import { consumerOn, openPool, silent, type Consumer, type Place, type Prepare } from "./consumer.ts";
 import { checkDeclared, onDatabase } from "./on-database.ts";
 
 /** A route of a declared consumer, to be certified. */
-export interface CertifiedRoute extends Pick<CertifiedHandler, "prepare"> {
+export interface CertifiedRoute {
+  readonly prepare: Prepare;
   readonly consumer: Declared;
   readonly route: string;
 }

@@ -1,5 +1,5 @@
-/** The key under which options carry other values for constants. Deprecated options are passed on like this, and so are the limits of tests. */
-export const tuning = Symbol("tuning");
+/** The key under which options carry other values for constants. Tests shorten times like this, and a replay adds its hooks. */
+export const tuning: unique symbol = Symbol("tuning");
 
 /** Returns the usual values, except those that the options replace. */
 export function tuned<Values extends object>(options: object | undefined, usual: Values): Values {

@@ -1,15 +1,15 @@
 import { codeOf } from "../errors.ts";
 import { isStoreAway } from "../inbox/failure/classify-error.ts";
-import type { Inbox } from "../inbox/inbox.ts";
+import type { RouteEngine } from "../inbox/engine.ts";
 import type { Processed } from "../inbox/outcome.ts";
-import { requestsOf, type RouteRequests } from "../inbox/report/route-requests.ts";
+import type { RouteRequests } from "../inbox/report/route-requests.ts";
 import { requestStateOf } from "../inbox/stored-webhooks/request-state.ts";
 import type { Received } from "../message/message.ts";
 import { schemes } from "../message/senders/older-names.ts";
 import { senderIn } from "../message/senders/sender.ts";
 import type { RefusalReason } from "../message/refusal-reason.ts";
 import { Refusal } from "./answer/problem.ts";
-import type { HttpReceiverOptions } from "./http-options.ts";
+import type { ReceiverOptions } from "./http-options.ts";
 import type { HttpReceiver } from "./receiver.ts";
 import { StaleRefusal } from "./verify/authenticate.ts";
 
@@ -31,10 +31,10 @@ const reasons: Readonly<Record<string, RefusalReason>> = {
 };
 
 /** Tells the operator why a request did not pass. The response tells a stranger less about its signature. Returns `undefined` for a probe. */
-export function refusalReason<Data>(
+export function refusalReason(
   error: unknown,
   request: Pick<Request, "method" | "headers">,
-  options: HttpReceiverOptions<Data>,
+  options: ReceiverOptions,
 ): RefusalReason | undefined {
   if (!(error instanceof Refusal)) return "receiver-error";
   if (error instanceof StaleRefusal) return "timestamp-stale";
@@ -50,7 +50,7 @@ export const mayBeProbe = ({ method }: Pick<Request, "method">): boolean =>
   ["GET", "HEAD", "OPTIONS"].includes(method);
 
 /** `undefined` if we do not know which headers have the signature, as with a function of the user's. */
-function isSigned<Data>(headers: Headers, options: HttpReceiverOptions<Data>): boolean | undefined {
+function isSigned(headers: Headers, options: ReceiverOptions): boolean | undefined {
   const { verify } = options;
   if (typeof verify === "function") return undefined;
   const sender = verify ? schemes[verify.scheme] : senderIn(options)?.sender;
@@ -59,21 +59,20 @@ function isSigned<Data>(headers: Headers, options: HttpReceiverOptions<Data>): b
 }
 
 /** Counts a request if a pause or an outage has left one of its messages to the sender. Other failures are recorded as attempts. Never rejects. */
-export function countTurnedAway<Data>(
-  inbox: Inbox<Data>,
+export function countTurnedAway(
+  { requests }: RouteEngine,
   messages: readonly Received[],
   outcomes: readonly Processed[],
 ): Promise<void> | undefined {
-  const requests = requestsOf(inbox);
   const errors = messages.flatMap((one, i) => {
     const { settle, error } = outcomes[i]!;
     const storing = requestStateOf(one)?.storing;
     return settle === "ack" || storing?.settle === "ack" ? [] : [error, storing?.error];
   });
-  if (errors.length === 0) return requests?.took();
-  if (errors.some(isStoreAway)) return requests?.turnedAway("database-unavailable");
+  if (errors.length === 0) return requests.took();
+  if (errors.some(isStoreAway)) return requests.turnedAway("database-unavailable");
   return errors.some((error) => codeOf(error) === "consumer-paused")
-    ? requests?.turnedAway("paused")
+    ? requests.turnedAway("paused")
     : undefined;
 }
 

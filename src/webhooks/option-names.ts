@@ -1,14 +1,10 @@
 import type { OptionNames } from "../options/known-options.ts";
-import type { HttpReceiverOptions } from "./http-options.ts";
+import type { WebhookOptions } from "./http-options.ts";
 
-/** The options of `httpReceiver`. A route's `webhook` has most of them. */
-export const receiverOptionNames: OptionNames<HttpReceiverOptions> = {
-  inbox: true,
-  handler: true,
-  identity: true,
+/** The options that a route's `webhook` passes on to its receiver. */
+export const webhookOptionNames: OptionNames<WebhookOptions> = {
   verify: true,
   principal: true,
-  source: true,
   keepFailed: true,
   storeAfterMs: true,
   settledStatus: true,

@@ -181,7 +181,7 @@ async function runNew({ context, way, keys, end }: Attempt, { tx, claimed }: Cla
       consumer: context.name.consumer,
       size: work.ran.length,
       ms: work.workMs,
-      ...(route && { route: route.name }),
+      route: route.name,
     });
     return work;
   } catch (error) {
@@ -205,7 +205,7 @@ async function checkShared(
   holds?.catch(ignore);
   await succeeded(statements);
   if ((await holds) !== false) return;
-  sharing.profileOf(ran[0]!.handler).outdated(plain);
+  sharing.profile.outdated(plain);
   throw new OutOfTurn();
 }
 

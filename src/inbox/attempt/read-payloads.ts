@@ -52,7 +52,7 @@ async function validated(
     const pending = validateData(schema, item.message);
     const validation = "then" in pending ? await pending : pending;
     if ("then" in pending && context.settings.transactions === "auto") {
-      context.sharing.profileOf(item.handler).note(obstacles.schema);
+      context.sharing.profile.note(obstacles.schema);
       // It may have read the database, where the messages before it are not committed yet.
       if (way.plain !== undefined && items.length > 0) break;
     }

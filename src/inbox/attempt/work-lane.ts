@@ -19,7 +19,7 @@ const none: readonly Item[] = [];
  */
 export async function workLane(context: LaneContext, batch: Batch, lane?: Lane): Promise<Batch> {
   const { sharing, pace } = context;
-  const reviewing = lane && sharing.review(context, batch[0]!.handler);
+  const reviewing = lane && sharing.review(context);
   if (reviewing !== undefined) await reviewing;
   const { conflicts } = pace;
   const next: Batch[] = [batch];

@@ -1,7 +1,6 @@
 import { hasCode } from "../../errors.ts";
 import { RetryGate } from "../../queue/retry-gate.ts";
 import type { RetryRun } from "../../queue/retry-limit.ts";
-import type { Sources } from "../../store/queue/routes.ts";
 import { recallSpared, sparedSources } from "../../store/queue/spared.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Processed } from "../outcome.ts";
@@ -38,7 +37,7 @@ export class Prober {
   }
 
   /** Call it before each take. `isEnding`: the worker cannot wait for the handler to work. */
-  async probe(sources: Sources, isEnding: boolean): Promise<void> {
+  async probe(isEnding: boolean): Promise<void> {
     const { store, name, settings, breakers } = this.#context;
     await this.gate.recall();
     // A scheduled call ends when nothing is due. So a probe that succeeds is followed by more at once.
@@ -48,7 +47,7 @@ export class Prober {
     this.#nextAt = performance.now() + settings.limits.lookEveryMs;
     const isLimited = this.gate.limit.holdsBack("consumer-failing");
     for (const source of await sparedSources(store, name.consumer)) {
-      if (sources !== "all" && !sources.includes(source)) continue;
+      if (!settings.route.names.includes(source)) continue;
       const most = isEnding || (breakers.of(source).takesAll && !isLimited) ? mostAtOnce : probes;
       if ((await recallSpared(store, name.consumer, { source, most })) === mostAtOnce) this.#nextAt = 0;
     }

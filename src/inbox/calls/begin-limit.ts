@@ -1,11 +1,16 @@
 import { InboxError } from "../../errors.ts";
 import type { TryLater } from "../failure/failure-policy.ts";
 
-/**
- * An option of `process` and `processBatch` for the inbox's own receivers, with a `BeginSignal`. When it fires, each message that is still
- * waiting for a key, a lane, a connection or its own copy is answered `busy`, and its handler is not called. A handler that has begun runs on.
- */
-export const beginUntil = Symbol("beginUntil");
+/** What a receiver or a Lambda function adds to a call of `process` or `processBatch`. */
+export interface CallLimits {
+  /**
+   * When it fires, each message that is still waiting for a key, a lane, a connection or its own copy is answered `busy`, and its handler
+   * is not called. A handler that has begun runs on.
+   */
+  readonly beginUntil?: BeginSignal | undefined;
+  /** When it fires, a handler that has begun is rolled back too. */
+  readonly deadline?: AbortSignal | undefined;
+}
 
 /** `connecting`: a message waits for a connection. `connected`: that wait is over. `begun`: its handler runs. */
 export type BeginStage = "connecting" | "connected" | "begun";
@@ -19,10 +24,6 @@ export interface BeginSignal {
   removeEventListener(type: "abort", listener: () => void): void;
 }
 
-/** Reads that option. */
-export const beginSignalOf = (options: object | undefined): BeginSignal | undefined =>
-  (options as { readonly [beginUntil]?: BeginSignal } | undefined)?.[beginUntil];
-
 /** The answer for a message that has not begun in time. */
 export const notInTime = () =>
   ({
@@ -35,6 +36,7 @@ export const notInTime = () =>
 /** Limits how long the messages of one call may begin: until its signal fires, its time is over, or the consumer is paused. */
 export class BeginLimit {
   readonly signal: BeginSignal | undefined;
+  readonly deadline: AbortSignal | undefined;
   /** What answers each message that has no outcome yet. */
   readonly #answers = new Map<object, () => void>();
   readonly #running = new Set<object>();
@@ -48,8 +50,9 @@ export class BeginLimit {
   #onEmpty: (() => void) | undefined;
 
   /** `waitMs` counts from its first message. */
-  constructor(signal: BeginSignal | undefined, waitMs?: number) {
-    this.signal = signal;
+  constructor(limits: CallLimits | undefined, waitMs?: number) {
+    this.signal = limits?.beginUntil;
+    this.deadline = limits?.deadline;
     this.#waitMs = waitMs;
   }
 

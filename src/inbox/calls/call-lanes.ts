@@ -69,6 +69,6 @@ export class CallLanes {
       const own = batch.every((item) => item.scope === scope) ? scope : undefined;
       return (own ?? noCaller).runInAsyncScope(work, undefined, batch, lane);
     };
-    return createLanes((first) => context.sharing.planFor(first, share), hasScopes ? inScope : work, share);
+    return createLanes(() => context.sharing.plan(share), hasScopes ? inScope : work, share);
   }
 }

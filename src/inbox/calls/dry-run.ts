@@ -9,8 +9,8 @@ import { readPayloads } from "../attempt/read-payloads.ts";
 import { firstFailed, runHandlers, type Stage } from "../handlers/run-handlers.ts";
 import { isStoreAway, kindOfFailure, type ErrorClass } from "../failure/classify-error.ts";
 import { SecondLook } from "../handlers/dropped-work.ts";
-import { isIgnoredResult, isQuarantine, isRetryIn, type Handler } from "../handler.ts";
-import type { Given } from "../inbox.ts";
+import { isIgnoredResult, isQuarantine, isRetryIn } from "../handler.ts";
+import type { Given } from "../given.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { newItem } from "../new-item.ts";
@@ -107,13 +107,16 @@ const lockTimeoutMs = 2_000;
  */
 export async function dryRun(
   context: LaneContext,
-  { given, handler }: { readonly given: Given; readonly handler: Handler },
+  given: Given,
   options: DryRunOptions = {},
 ): Promise<DryRun> {
   withKnownNames("dryRun: ", options, { values: true });
   const message = receive(given);
   if (isRejected(message)) throw new InboxError("decision-needs", message.rejected.text);
-  const item = newItem(context, message, { handler, onSettled: () => undefined });
+  const item = newItem(context, message, {
+    source: context.settings.route.storesAs,
+    onSettled: () => undefined,
+  });
   const ignored = ignoring(context, item);
   if (ignored === true) return { answer: { kind: "done" }, statements: [], effects: [] };
   if (ignored !== false) return { answer: failed(context, ignored), statements: [], effects: [] };

@@ -54,13 +54,13 @@ export interface RouteLimits {
 export class LaneLimit {
   readonly #limits: RouteLimits;
   readonly #permits: Permits | undefined;
-  readonly #wanted: WantedKeys;
+  readonly wanted: WantedKeys;
   #room: RoomOfRoute | undefined;
 
   constructor(limits: RouteLimits, wanted: WantedKeys) {
     this.#limits = limits;
     this.#permits = limits.lanes === undefined ? undefined : new Permits(limits.lanes, limits.longestMs);
-    this.#wanted = wanted;
+    this.wanted = wanted;
   }
 
   /** Whether the route has the option `lanes`. */
@@ -105,7 +105,7 @@ export class LaneLimit {
       skip = () => resolve("skipped");
       if (timeoutMs !== undefined) timer = setTimeout(resolve, Math.min(timeoutMs, longestTimerMs), "late");
     });
-    const forget = this.#wanted.watch(keys, skip);
+    const forget = this.wanted.watch(keys, skip);
     if (signal?.aborted === true) skip();
     signal?.addEventListener("abort", skip);
     const giveBack = await Promise.race([taking, skipped]);

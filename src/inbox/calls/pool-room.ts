@@ -32,7 +32,7 @@ export interface RoomOfRoute {
 }
 
 interface Needs {
-  readonly route: DeclaredRoute | undefined;
+  readonly route: DeclaredRoute;
   readonly lanes: number | undefined;
   /** How many connections should stay free for storing. */
   readonly reserved: number;
@@ -50,7 +50,7 @@ export function roomOf(
 ): RoomOfRoute | undefined {
   const { maxConnections = 0 } = store.driver;
   const forStoring = maxConnections > tinyPool ? reserved : 0;
-  if (route?.hasNeighbours !== true && forStoring === 0 && !isGuest) return undefined;
+  if (!route.hasNeighbours && forStoring === 0 && !isGuest) return undefined;
   const neighbours = share<Neighbours>("neighbours", () => ({ forStoring, count: 0, idleRoutes: 0 }));
   return PoolRoom.of(store).add({ neighbours, lanes, isGuest, count: 0, waiting: [] });
 }

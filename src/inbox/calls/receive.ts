@@ -3,7 +3,7 @@ import { checkPayload } from "../../message/check-message.ts";
 import { asArrived, receiveMessage } from "../../message/create-message.ts";
 import type { MessageInput, Received } from "../../message/message.ts";
 import { jsonText, type NotJsonError } from "../../outbox/json-text.ts";
-import type { Given, JsonMessageInput } from "../inbox.ts";
+import type { Given, JsonMessageInput } from "../given.ts";
 
 /**
  * Makes a message, or a rejected one, of what the caller passed. A payload of a wrong type is a mistake in

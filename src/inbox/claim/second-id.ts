@@ -31,7 +31,7 @@ export function changeId({ name, inFlight }: LaneContext, item: Item, id: string
  */
 export async function takeSecondId(context: LaneContext, item: Item): Promise<"taken" | "settled" | "kept"> {
   const { store, name } = context;
-  if (!hasSecondId(item) || context.isStandIn === true) return "kept";
+  if (!hasSecondId(item) || context.role !== "own") return "kept";
   const { message, digest, tenant, producer } = item;
   const id = secondIdOf(message)!;
   const isOwn = (payload: Fingerprint): boolean => hasPayload(message, payload);

@@ -16,7 +16,7 @@ const isSecret = (header: string): boolean =>
 
 /** Returns the letter that a message's route wants for an entry in quarantine, if any. */
 export function deadLetterOf({ settings }: LaneContext, item: Item, code: string): DeadLetter | undefined {
-  const { destination, codes } = settings.route?.deadLetters ?? {};
+  const { destination, codes } = settings.route.deadLetters ?? {};
   const { message, digest, tenant, producer, id } = item;
   if (destination === undefined || codes?.includes(code) !== true) return undefined;
   // A letter that fails in another route must not start a loop. A replay's message only waits for a decision.

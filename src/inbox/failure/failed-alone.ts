@@ -2,7 +2,8 @@ import { InboxError, PermanentError } from "../../errors.ts";
 import { listened, publish } from "../../observe/events.ts";
 import { reasonOf } from "../../observe/reason.ts";
 import { judgeTimeout } from "../breaker/judge-timeout.ts";
-import { claimingById, freeIdOf } from "../claim/claiming.ts";
+import { freeIdOf } from "../claim/claiming.ts";
+import { claimByIdOrCopy } from "../stored-webhooks/claim-copies.ts";
 import { settleKnown } from "../claim/settle-known.ts";
 import { asError, isStoreAway, type ErrorKind } from "./classify-error.ts";
 import { isQuarantine, isRetryIn } from "../handler.ts";
@@ -52,7 +53,7 @@ async function settledById(context: LaneContext, item: Item): Promise<boolean> {
     failUncounted(context, [item], error);
     return true;
   }
-  return (await settleKnown(context, [item], claimingById(context))).length === 0;
+  return (await settleKnown(context, [item], claimByIdOrCopy)).length === 0;
 }
 
 function publishFailure(
@@ -66,7 +67,7 @@ function publishFailure(
     message,
     reason: reasonOf(error),
     error,
-    ...(route && { route: route.name }),
+    route: route.name,
   });
 }
 

@@ -52,7 +52,7 @@ export async function settleDoubtful(context: LaneContext, doubtful: readonly Do
 export async function quarantineDoubtful(context: LaneContext, { item, doubt }: Doubtful): Promise<void> {
   if (typeof doubt === "object")
     return quarantineItem(context, item, { code: doubt.code, error: doubt, attempts: 0 });
-  const { code, text } = doubts[doubt === "conflict" && context.isStandIn === true ? "unjudged" : doubt];
+  const { code, text } = doubts[doubt === "conflict" && context.role !== "own" ? "unjudged" : doubt];
   const whole = doubt === "conflict" ? wholeDeliveryOf(item.message) : undefined;
   // Messages from the waiting queue and records of a log need an entry of their own: it removes them, or
   // moves the offset.
@@ -95,8 +95,7 @@ async function copyOfRepair(
 async function keepWhole(context: LaneContext, item: Item, whole: RejectedMessage): Promise<void> {
   const { wholes } = context;
   let keeping = wholes.get(whole);
-  if (keeping === undefined)
-    wholes.set(whole, (keeping = keepReceived({ ...context, source: item.source }, whole)));
+  if (keeping === undefined) wholes.set(whole, (keeping = keepReceived(context, whole, item.source)));
   const kept = await keeping;
   if (kept.settle === "retry") wholes.delete(whole);
   settle(context, item, kept.settle === "ack" ? { ...kept, outcome: "conflict" } : kept);

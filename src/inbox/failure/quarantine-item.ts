@@ -48,7 +48,7 @@ export async function quarantineItem(
       blocking,
       letter,
     });
-    if (letter !== undefined) noteRequests(context.store.schema, [context.settings.route!.deadLetters!]);
+    if (letter !== undefined) noteRequests(context.store.schema, [context.settings.route.deadLetters!]);
     if (outcome === "gone") return leave(context, item);
     if (outcome === "copy-waits") return settle(context, item, { outcome: "stored", settle: "ack" });
     if (blocking) leaveFollowers(context, item);

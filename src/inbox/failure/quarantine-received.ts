@@ -17,16 +17,18 @@ import type { Processed } from "../outcome.ts";
 export async function quarantineReceived(
   context: LaneContext,
   received: RejectedMessage,
+  source: string = context.settings.route.storesAs,
 ): Promise<Processed<never>> {
-  const processed = await keepReceived(context, received);
+  const processed = await keepReceived(context, received, source);
   announce(context, undefined, processed);
   return processed;
 }
 
 /** `quarantineReceived` without a log line. */
 export async function keepReceived(
-  { store, name, settings, source }: LaneContext,
+  { store, name, settings }: LaneContext,
   received: RejectedMessage,
+  source: string,
 ): Promise<Processed<never>> {
   const { code, text } = received.rejected;
   try {

@@ -7,7 +7,7 @@ import { refuseOption } from "../../message/refuse-option.ts";
 import { validateData, type Validation } from "../../message/schema.ts";
 import { showValue } from "../../message/show-value.ts";
 import { quarantine, type HandlerContext } from "../handler.ts";
-import type { DataOf } from "../inbox.ts";
+import type { DataOf } from "../given.ts";
 import { collectTypes, handledTypesOf, type HandledTypes } from "./handled-types.ts";
 import { bound, injection, injectionOf, type Injection } from "./injection.ts";
 import { ignoresType, ignoresTypeOf, lostType, notTakenResult } from "./ignoring.ts";

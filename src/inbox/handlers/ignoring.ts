@@ -54,13 +54,12 @@ function noteWrapper(handler: unknown, message: Message): void {
 /** Decides, once, whether no handler takes a message. Returns an error if the route's `ignore` has not answered yes or no. */
 export function ignoring({ settings: { route, around } }: LaneContext, item: Item): boolean | InboxError {
   if (item.ignoring !== undefined) return item.ignoring;
-  noteWrapper(route?.handler ?? item.handler, item.message);
-  const answer = route?.ignore !== undefined && ask(route.ignore, item.message);
+  noteWrapper(route.handler, item.message);
+  const answer = route.ignore !== undefined && ask(route.ignore, item.message);
   // `around` may write for every message, so it must run first. A record that is identified by its offset has no id to use up, so only a
   // history tells that it was ignored.
-  const isKnownEarly =
-    around === undefined && (item.position === undefined || route?.historyMs !== undefined);
-  const [handler, { message }] = [route?.handler ?? item.handler, item];
+  const isKnownEarly = around === undefined && (item.position === undefined || route.historyMs !== undefined);
+  const [handler, { message }] = [route.handler, item];
   item.hasHandler = takesTypeOf(handler, message);
   return (item.ignoring =
     answer || (isKnownEarly && ignoresMessage(handler, message) && !wasForHandler(message)));
@@ -97,7 +96,7 @@ export function missingHandler(context: LaneContext, item: Item): InboxError | u
  * would hold the id, and the other route's copy would count as stored too.
  */
 export const mustNotWait = ({ settings: { route } }: LaneContext, item: Item): boolean =>
-  route?.hasNeighbours === true &&
+  route.hasNeighbours &&
   item.position === undefined &&
   ignoresMessage(route.handler, item.message) &&
   !wasForHandler(item.message);
@@ -114,7 +113,7 @@ export function wasIgnored({ settings: { route } }: LaneContext, item: Item): bo
   const notes = notesOf(item.message);
   if (notes?.notAmong === undefined) return false;
   // A nested `byType` is a handler to the outer one.
-  return notes.hasHandler !== true || ignoresType(route?.handler ?? item.handler, item.message.type);
+  return notes.hasHandler !== true || ignoresType(route.handler, item.message.type);
 }
 
 function ask(ignores: (message: Message) => unknown, message: Message): boolean | InboxError {

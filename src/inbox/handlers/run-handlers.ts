@@ -3,9 +3,11 @@ import type { InHand } from "../../store/built-work.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { unexpectedRows, type BuiltStatement, type QueryResult } from "../../store/statement.ts";
 import { collectEffects, type CollectedEffects } from "./handler-outbox.ts";
-import type { BatchHandler, MessageHandler } from "../handler.ts";
+import { quarantine, type BatchHandler, type MessageHandler } from "../handler.ts";
 import { idDigestOf, keyOf, type Batch, type Item } from "../item.ts";
 import { historyOf } from "../keep-history.ts";
+import { needsDecisionText } from "../../message/needs-decision.ts";
+import { withDeadline } from "./deadline.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { obstacles, type HandlerProfile } from "../sharing/handler-profile.ts";
 import { overlappingParts } from "../sharing/overlap.ts";
@@ -79,11 +81,15 @@ export async function runHandlers(
   const callbacks: CommitCallback[] = [];
   const effects = collectEffects(context.settings.outbox);
   const { items, messages } = readable;
-  const handler = items[0]?.handler;
+  const [first] = items;
   const startedAt = performance.now();
-  if (handler === undefined) return { ran: [], results: [], statements, callbacks, startedAt, workMs: 0 };
+  if (first === undefined) return { ran: [], results: [], statements, callbacks, startedAt, workMs: 0 };
+  const undecided = items.find(needsDecision);
+  if (undecided !== undefined) throw new Blame(quarantine(needsDecisionText), undecided);
+  const deadline = first.limit?.deadline;
+  const handler = deadline ? withDeadline(context.settings.handler, deadline) : context.settings.handler;
   if (tx.db !== undefined) superviseOrm(context, tx);
-  const profile = context.sharing.profileOf(handler);
+  const { profile } = context.sharing;
   const stage: Stage = {
     tx,
     interrupt,
@@ -139,10 +145,12 @@ export async function runHandlers(
 }
 
 function inHandOf({ store, name, settings }: LaneContext, items: Batch): InHand | undefined {
-  const entersHistory = settings.route?.historyMs !== undefined;
+  const entersHistory = settings.route.historyMs !== undefined;
   if (!entersHistory && !items.some(isStored)) return undefined;
   return { schema: store.schema, consumer: name.consumer, items, entersHistory };
 }
+
+const needsDecision = ({ pending }: Item): boolean => pending?.needsDecision === true;
 
 const isStored = ({ pending, copy }: Item): boolean => (pending ?? copy) !== undefined;
 

@@ -16,7 +16,6 @@ import { Savepoints } from "./savepoints.ts";
 import { controlIn, endsTransaction, type SavepointUse } from "../../util/sql-text/transaction-control.ts";
 import { OutOfTurn, type Turns } from "./turns.ts";
 import { WatchedAnswer } from "./watched-answer.ts";
-import { toChannel } from "../../observe/to-channel.ts";
 
 export interface SealedTxParts {
   readonly transaction: LaneTransaction;
@@ -120,7 +119,6 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       this.#late++;
       // The handler may not await this call, and then only the log says that its statement did not run.
       this.#parts.log.repeated("warn", "sealed tx", usedTooLate);
-      toChannel("transactional-inbox:sealed", {});
       throw new InboxError(
         "transaction-sealed",
         "This transaction is over: its handler has settled. Await every query in the handler.",

@@ -11,11 +11,10 @@ import { lastPosition } from "../../store/queue/waits.ts";
 import { inTime } from "../../store/many-schemas/in-time.ts";
 import type { Store } from "../../store/store.ts";
 import { within } from "../../util/within.ts";
-import type { MessageHandler } from "../handler.ts";
 import type { Trouble } from "../report/health.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { newItem } from "../new-item.ts";
+import { itemToHandle } from "../new-item.ts";
 import type { Processed } from "../outcome.ts";
 import { idempotent } from "../protection.ts";
 import { answer } from "../settle.ts";
@@ -23,9 +22,9 @@ import { createWorker, type Worker, type WorkerParts } from "../worker/worker.ts
 import { OneSchema } from "./one-schema.ts";
 import { forHandOvers, soon } from "./hand-over.ts";
 import { SchemaScan, type Scanning } from "./schema-scan.ts";
-import { longTransactionMs, type SchemaInboxes, type SchemasRun } from "./schemas-run.ts";
+import { longTransactionMs, type SchemaEngines, type SchemasRun } from "./schemas-run.ts";
 import { strayHandler } from "./stray.ts";
-import { unshared } from "../share.ts";
+import { createShare } from "../share.ts";
 import { Detour } from "./detour.ts";
 import { visitOnce } from "./visit-once.ts";
 
@@ -51,7 +50,6 @@ export class AllSchemas implements Worker {
   readonly stopping: AbortSignal;
   readonly #shared: SchemasRun;
   readonly #home: Worker;
-  readonly #stray: MessageHandler;
   /** Those that had something to do. */
   readonly #schemas = new Map<string, OneSchema>();
   /** Those that messages have named, and that do not exist. */
@@ -62,12 +60,13 @@ export class AllSchemas implements Worker {
   #polling: Promise<void> | undefined;
   #retired: InboxError | undefined;
 
-  constructor(inboxes: SchemaInboxes, run: WorkerParts) {
+  constructor(engines: SchemaEngines, run: WorkerParts) {
     this.context = run.context;
-    this.#stray = strayHandler(inboxes.stores, (schema, message) => soon(this.#handOver(schema, message)));
     // Everything else happens in the schema of the message.
     const settings = {
       ...run.context.settings,
+      handler: strayHandler(engines.stores, (schema, message) => soon(this.#handOver(schema, message))),
+      storesWebhooks: false,
       protect: idempotent(),
       keepResults: false,
       around: undefined,
@@ -85,7 +84,6 @@ export class AllSchemas implements Worker {
       ...run,
       context,
       options,
-      handler: this.#stray,
       isEnding: () => true,
       passesOn: true,
     });
@@ -93,16 +91,16 @@ export class AllSchemas implements Worker {
     this.stopping = this.#home.stopping;
     // All schemas listen, so more than ten listeners are not a leak.
     setMaxListeners(0, this.stopping);
-    const share = home.asHost.watch.polls ? run.share : unshared;
+    const share = home.asHost.watch.polls ? run.share : createShare();
     this.#shared = {
-      ...inboxes,
+      ...engines,
       run,
       stopping: this.stopping,
       lanes: new Permits(run.context.settings.lanes, longTransactionMs),
       asking: new Permits(mostAsking, longTransactionMs),
       starts: new Permits(run.context.settings.lanes + spareStarts, longTransactionMs),
       host: home.asHost,
-      scan: share("scan", () => new SchemaScan(inboxes.stores, this.#consumer)),
+      scan: share("scan", () => new SchemaScan(engines.stores, this.#consumer)),
       returns: new Permits(mostReturns, longReturnMs),
       onMissing: (schema) => {
         this.#schemas.delete(schema);
@@ -121,7 +119,7 @@ export class AllSchemas implements Worker {
     await this.#shared.recordAtHome();
     const { stores, run, scan, host } = this.#shared;
     if (run.call === undefined) this.#polling = scan.serve(this.#scanning(), this.stopping);
-    if (run.options.listen === true && run.mode !== "store-only")
+    if (run.options.listen === true)
       this.#stopListening = host.watch.listen(
         (onHint) => listenToAll(stores.home, this.#consumer, onHint),
         (schema) => void this.#hinted(schema).catch(ignore),
@@ -134,7 +132,7 @@ export class AllSchemas implements Worker {
       schema = this.#shared.stores.schemaOf(item.message);
     } catch {
       const onSettled = (processed: Processed): void => answer(this.context, item, processed);
-      return this.#home.submit({ ...item, handler: this.#stray, onSettled });
+      return this.#home.submit({ ...item, onSettled });
     }
     this.#of(schema).submit(item);
   }
@@ -248,12 +246,11 @@ export class AllSchemas implements Worker {
 
   /** Resolves with whether the schema took the message. */
   async #handOver(schema: string, message: Message): Promise<boolean> {
-    const { handler } = this.#shared.run;
-    const source = notesOf(message)?.taken?.source ?? this.context.source;
+    const source = notesOf(message)?.taken?.source;
     // A process may have died with it. The worker of its schema finds that out, as for a redelivery.
-    const origin = { handler, source, suspect: true };
+    const origin = { source, suspect: true };
     const { settle } = await new Promise<Processed>((onSettled) =>
-      this.#of(schema).submit(newItem(this.context, message, { ...origin, onSettled })),
+      this.#of(schema).submit(itemToHandle(this.context, message, { ...origin, onSettled })),
     );
     return settle === "ack";
   }

@@ -1,15 +1,12 @@
 import { InboxError } from "../../errors.ts";
 import type { Message } from "../../message/message.ts";
-import { waits, waitsOf } from "../../store/queue/waits.ts";
-import { inTime } from "../../store/many-schemas/in-time.ts";
+import { waitsOf } from "../../store/queue/waits.ts";
 import type { Store } from "../../store/store.ts";
-import { batch } from "../handler.ts";
-import type { Inbox } from "../inbox.ts";
+import type { RouteEngine } from "../engine.ts";
 import type { Processed } from "../outcome.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
 import { soon } from "./hand-over.ts";
 import type { SchemasRun } from "./schemas-run.ts";
-import type { Sources } from "../../store/queue/routes.ts";
 import type { Item } from "../item.ts";
 
 /**
@@ -23,33 +20,23 @@ import type { Item } from "../item.ts";
 export class Detour {
   readonly #shared: SchemasRun;
   readonly #name: string;
-  #made: Inbox | undefined;
+  /** Most schemas never need it. */
+  #storing: RouteEngine | undefined;
 
   constructor(shared: SchemasRun, schema: string) {
     this.#shared = shared;
     this.#name = detourName(shared.run.context.name.consumer, schema);
   }
 
-  /** Most schemas never need it. */
-  get #inbox(): Inbox {
-    return (this.#made ??= this.#shared.detourOf(this.#name));
-  }
-
-  /** Whether messages for this handler wait here, stored by any process. */
-  async waits(home: Store): Promise<boolean> {
-    const sources = await this.#sources(home);
-    return sources === "all"
-      ? waits(home, this.#name)
-      : waitsOf(home, this.#name, { sources, attended: "all" });
-  }
-
-  #sources(home: Store): Promise<Sources> {
-    return this.#shared.run.router.sourcesIn(home, this.#name);
+  /** Whether messages of this route wait here, stored by any process. */
+  waits(home: Store): Promise<boolean> {
+    return waitsOf(home, this.#name, { sources: this.#shared.run.router.names, attended: "all" });
   }
 
   /** Stores messages behind those that are here. Never rejects. */
-  keep(items: readonly Item[]): Promise<readonly Processed[]> {
-    return Promise.all(items.map(({ message, source }) => this.#inbox.accept(message, { source })));
+  async keep(items: readonly Item[]): Promise<readonly Processed[]> {
+    const engine = (this.#storing ??= this.#shared.detourOf(this.#name));
+    return (await Promise.all(items.map(({ message, source }) => engine.accept([message], source)))).flat();
   }
 
   /**
@@ -58,17 +45,16 @@ export class Detour {
    */
   async empty(take: (messages: readonly Message[]) => Promise<boolean>, signal: AbortSignal): Promise<void> {
     const { workerLeaseMs } = this.#shared.run.options;
-    const handler = batch(async (messages) => {
+    const handleBatch = async (messages: readonly Message[]): Promise<unknown> => {
       // With this code, the batch stays in its place as a whole, and no attempt is counted.
       if (!(await soon(take(messages))))
         throw new InboxError("lease-lost", "The schema did not take the messages.");
       return [];
-    });
+    };
     await this.#shared.returns.with(async () => {
-      const taken = await this.#sources(inTime(this.#shared.stores.home));
-      if (signal.aborted || taken.length === 0) return;
-      const sources = taken === "all" ? undefined : taken;
-      const work = this.#inbox.work(handler, { untilDrained: true, listen: false, workerLeaseMs, sources });
+      if (signal.aborted) return;
+      const engine = this.#shared.detourOf(this.#name, { handler: { handleBatch } });
+      const work = engine.work({ untilDrained: true, listen: false, workerLeaseMs });
       signal.addEventListener("abort", () => void work.stop(), { once: true });
       await work.finished;
     });

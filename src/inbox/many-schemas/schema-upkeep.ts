@@ -7,7 +7,7 @@ import { closeWorker, heartbeat } from "../../store/workers/heartbeat.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { healthNote } from "../report/health.ts";
 import { warnOfUnrouted } from "../routing/route-report.ts";
-import { unshared } from "../share.ts";
+import { createShare } from "../share.ts";
 import type { SchemasRun } from "./schemas-run.ts";
 
 /** A schema without messages gets its background jobs in one of so many scans. */
@@ -27,7 +27,7 @@ export class SchemaUpkeep {
   constructor(shared: SchemasRun, context: LaneContext) {
     this.#shared = shared;
     this.#context = context;
-    const share = shared.host.watch.polls ? shared.run.share : unshared;
+    const share = shared.host.watch.polls ? shared.run.share : createShare();
     this.#registered = share(`registered ${context.store.schema}`, () => new Set());
     this.#jobsAt = performance.now() + Math.random() * scansForJobs * shared.scan.poller.scanMs;
   }
@@ -42,8 +42,7 @@ export class SchemaUpkeep {
   /** `isBusy`: the schema has had a worker for a while. Rejects if the schema is away, or the consumer is retired. */
   async visit({ dueInMs, awaitsSender }: Backlog, isBusy: boolean): Promise<void> {
     const { stuck } = this.#context.upkeep;
-    const isNeeded =
-      (isBusy || dueInMs !== undefined || awaitsSender) && this.#shared.run.mode !== "store-only";
+    const isNeeded = isBusy || dueInMs !== undefined || awaitsSender;
     const now = performance.now();
     if (now >= this.#jobsAt || isBusy) await this.runJobs();
     if (!isNeeded) await this.#leave();

@@ -12,8 +12,8 @@ import { notBegun } from "../run/acknowledgements.ts";
 import { isMovedWebhook } from "../stored-webhooks/webhook-rules.ts";
 import { InFlight } from "../in-flight.ts";
 import type { Item } from "../item.ts";
-import { withProtection, type LaneContext } from "../lane-context.ts";
-import { newItem } from "../new-item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { itemToHandle } from "../new-item.ts";
 import type { Processed } from "../outcome.ts";
 import { answer, settle } from "../settle.ts";
 import { createWorker, type OneWorker } from "../worker/worker.ts";
@@ -50,9 +50,9 @@ export class SchemaWorker {
 
   /** `onMoved`: called when a message was settled, or when the schema goes away. */
   constructor(shared: SchemasRun, schema: string, context: LaneContext, onMoved: () => void) {
-    const { run, inboxOf, host } = shared;
-    const { settings, inFlight, afterOutage } = run.context;
-    const { wakers } = inboxOf(schema);
+    const { run, engineOf, host } = shared;
+    const { inFlight, afterOutage } = run.context;
+    const { wakers } = engineOf(schema);
     this.#shared = shared;
     this.#schema = schema;
     this.#onMoved = onMoved;
@@ -60,7 +60,7 @@ export class SchemaWorker {
     this.#worker = createWorker({
       ...run,
       context: {
-        ...withProtection(context, settings.protect),
+        ...context,
         store: shareLanes(this.#cuttable.store, shared, (by) => (this.#waiting += by)),
         // Its own, so that a copy in here gets no outcome but the schema's.
         inFlight: new InFlight(),
@@ -113,12 +113,12 @@ export class SchemaWorker {
   }
 
   async #start(hasSlots: boolean): Promise<void> {
-    const { mode, context } = this.#shared.run;
+    const { context } = this.#shared.run;
     const { store, name, upkeep } = this.#worker.context;
     upkeep.keepLike(context.upkeep);
     await this.#worker.start();
-    if (mode !== "store-only") await refuseRetired(store, name.consumer);
-    if (mode !== "store-only" && !hasSlots) await openSlots(store, [name.consumer]);
+    await refuseRetired(store, name.consumer);
+    if (!hasSlots) await openSlots(store, [name.consumer]);
     this.#isStarted = true;
   }
 
@@ -193,14 +193,13 @@ export class SchemaWorker {
   }
 
   async #takeAll(messages: readonly Message[]): Promise<boolean> {
-    const { handler, onPendingSettled } = this.#shared.run;
+    const { onPendingSettled } = this.#shared.run;
     const { context } = this.#worker;
     const take = (message: Message): Promise<Processed> =>
-      new Promise((onSettled) =>
-        this.submit(
-          newItem(context, message, { handler, source: notesOf(message)?.taken?.source, onSettled }),
-        ),
-      );
+      new Promise((onSettled) => {
+        const source = notesOf(message)?.taken?.source;
+        this.submit(itemToHandle(context, message, { source, onSettled }));
+      });
     for (const one of messages)
       if (storedRequestOf(one)?.isCopy) ensureRequestState(one).unapplied = detouredCopy;
     const all = await Promise.all(messages.map(take));

@@ -4,31 +4,37 @@ import { tableLocks } from "../../store/locks.ts";
 import { inTime } from "../../store/many-schemas/in-time.ts";
 import type { SchemaStores } from "../../store/many-schemas/schema-stores.ts";
 import type { Store } from "../../store/store.ts";
-import type { Inbox } from "../inbox.ts";
+import type { RouteEngine } from "../engine.ts";
+import type { Handler } from "../handler.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { storeAnswers } from "../outage/store-away.ts";
 import type { Wakers } from "../worker/wakers.ts";
 import type { Host, WorkerParts } from "../worker/worker.ts";
 import type { SchemaScan } from "./schema-scan.ts";
 
-/** The ordinary inbox of one schema. */
-export interface SchemaInbox {
-  readonly inbox: Inbox;
+/** The engine of one schema. */
+export interface SchemaEngine {
+  readonly engine: RouteEngine;
   readonly context: LaneContext;
   readonly wakers: Wakers;
 }
 
-export interface SchemaInboxes {
+export interface DetourParts {
+  readonly store?: Store;
+  readonly handler?: Handler;
+}
+
+export interface SchemaEngines {
   /** See `homeRecorder`. */
   readonly recordAtHome: () => Promise<unknown>;
   readonly stores: SchemaStores;
-  readonly inboxOf: (schema: string) => SchemaInbox;
-  /** Makes the inbox of a consumer in `home`, for messages of a schema that is away. */
-  readonly detourOf: (consumer: string) => Inbox;
+  readonly engineOf: (schema: string) => SchemaEngine;
+  /** Makes the engine of a consumer in `home`, for messages of a schema that is away. It needs a handler only to give them back. */
+  readonly detourOf: (consumer: string, parts?: DetourParts) => RouteEngine;
 }
 
 /** What the schemas of one run share. */
-export interface SchemasRun extends SchemaInboxes {
+export interface SchemasRun extends SchemaEngines {
   readonly run: WorkerParts;
   readonly stopping: AbortSignal;
   readonly host: Host;
@@ -54,7 +60,7 @@ export const longTransactionMs = 2_000;
 export const answers = (store: Store): Promise<boolean> => storeAnswers(inTime(store));
 
 /** Whether a schema is locked or does not answer, although `home` does. Otherwise the whole database is away, or the pool is full. */
-export async function isAway({ stores }: SchemaInboxes, schema: string): Promise<boolean> {
+export async function isAway({ stores }: SchemaEngines, schema: string): Promise<boolean> {
   const [own, home] = await Promise.all([answers(stores.storeOf(schema)), answers(stores.home)]);
   if (!own || !home) return home;
   const locks = await tableLocks(stores.storeOf(schema)).catch(() => []);
@@ -62,5 +68,5 @@ export async function isAway({ stores }: SchemaInboxes, schema: string): Promise
 }
 
 /** Whether only this schema is paused. The source goes on for the others, so its messages cannot wait at the broker. */
-export const isPausedAlone = ({ run, inboxOf }: SchemasRun, schema: string): boolean =>
-  run.mode === "inline" && inboxOf(schema).context.pause.isOn && !run.context.pause.isOn;
+export const isPausedAlone = ({ run, engineOf }: SchemasRun, schema: string): boolean =>
+  run.mode === "inline" && engineOf(schema).context.pause.isOn && !run.context.pause.isOn;

@@ -19,7 +19,7 @@ export async function visitOnce(
   call: ScheduledCall,
   of: (schema: string) => OneSchema,
 ): Promise<void> {
-  const { stores, run, stopping, inboxOf, asking } = shared;
+  const { stores, run, stopping, engineOf, asking } = shared;
   const { consumer } = run.context.name;
   const schemas = await stores.list();
   const detours = schemas.map((schema) => detourName(consumer, schema));
@@ -27,7 +27,7 @@ export async function visitOnce(
   const isOver = (): boolean => stopping.aborted || call.messages.isUsedUp();
 
   async function visit(schema: string): Promise<void> {
-    const { context } = inboxOf(schema);
+    const { context } = engineOf(schema);
     const here = { call, context: { ...context, store: inTime(context.store) }, router: run.router };
     const isKept = kept.has(detourName(consumer, schema));
     const isWaiting = await asking.with(async () => {

@@ -40,7 +40,7 @@ export function announce(context: LaneContext, item: Item | undefined, announced
   // A message that failed is stored for its next attempt. The tally is for people, who look for failures.
   const counted = outcome === "stored" && hasFailed ? "failed" : outcome;
   // What succeeds is counted in other schemas, so a stand-in's quarantine must not look like an outage.
-  const isStray = context.isStandIn === true && quarantined.has(outcome);
+  const isStray = context.role !== "own" && quarantined.has(outcome);
   context.tally.add(message?.producer ?? "unknown", isStray ? "stray" : counted);
   // Those from the queue were seen when they came. Only `ids()` depends on ids.
   if (item?.pending === undefined && context.settings.protect.kind === "ids") {
@@ -48,7 +48,8 @@ export function announce(context: LaneContext, item: Item | undefined, announced
     else if (withoutId.has(codeOf(error))) context.ids.sawNoId();
   }
   const { route } = context.settings;
-  if (route !== undefined) {
+  const isOfRoute = context.role !== "detour";
+  if (isOfRoute) {
     // A message from the queue was counted when it came, and so was one that has another outcome already.
     const isNew = item?.pending === undefined && (item?.processed ?? announced) === announced;
     const isTaken = isNew && outcome !== "failed" && outcome !== "busy";
@@ -56,25 +57,21 @@ export function announce(context: LaneContext, item: Item | undefined, announced
     if (outcome === "applied") context.tally.addToRoute(route.storesAs, "applied");
     else if (hasFailed && !isStray) context.tally.addToRoute(route.storesAs, "failed");
   }
-  if (listened("outcome"))
-    publish("outcome", { consumer, message, outcome, error, ...(route && { route: route.name }) });
-  if (route?.watch.compares === true && item !== undefined) compareRoutes(context, item, announced);
+  if (listened("outcome")) publish("outcome", { consumer, message, outcome, error, route: route.name });
+  if (isOfRoute && route.watch.compares && item !== undefined) compareRoutes(context, item, announced);
   if (outcome === "applied") {
     if (item !== undefined) reportIfIgnored(context, item);
     if (item?.ignoring === true || (message !== undefined && notesOf(message)?.ignored === true)) return;
     if (item !== undefined) context.breakers.applied(item);
-    succeeded(context, message, outcome);
+    succeeded(context, message);
   } else if (outcome === "duplicate" || outcome === "superseded") logSkipped(context, message, outcome);
   else if (hasFailed) logFailure(context, item, outcome, error);
   else if (item?.position !== undefined && codeOf(error) === "log-lost") logTaken(context, item.position.log);
-  // A copy of a message that waits or is in quarantine says nothing.
-  else if (context.onlyStores === true && announced.waitsFor === "worker")
-    succeeded(context, message, "stored");
 }
 
 /** Tells the watch of the routes what this one has applied, and what it has left to an earlier copy. */
 function compareRoutes({ settings, tally }: LaneContext, item: Item, { outcome, waitsFor }: Announced): void {
-  const { watch, name: route } = settings.route!;
+  const { watch, name: route } = settings.route;
   const { digest, id } = item;
   if (item.ignoring === true) return;
   const isStoredCopy = outcome === "stored" && waitsFor === undefined;
@@ -83,14 +80,13 @@ function compareRoutes({ settings, tally }: LaneContext, item: Item, { outcome, 
     watch.skipped(tally.routeNotes!, digest, { route, id });
 }
 
-/** Names the route at the end of a log line. The line still begins as it does without a route, so a search for that finds it. */
-export const inRoute = ({ settings: { route } }: LaneContext): string =>
-  route === undefined ? "" : ` [route ${route.name}]`;
+/** Names the route at the end of a log line. */
+export const inRoute = ({ settings: { route } }: LaneContext): string => ` [route ${route.name}]`;
 
-function succeeded(context: LaneContext, message: Message | undefined, how: "applied" | "stored"): void {
+function succeeded(context: LaneContext, message: Message | undefined): void {
   if (context.recent.applied(message))
     context.settings.log.warn(
-      `Consumer ${showValue(context.name.consumer)} is no longer failing: messages are ${how} again.${inRoute(context)}`,
+      `Consumer ${showValue(context.name.consumer)} is no longer failing: messages are applied again.${inRoute(context)}`,
     );
 }
 
@@ -139,7 +135,7 @@ function logFailure(
     log.repeated("warn", kind, `${consumer} failed on ${which}: ${what}${inRoute(context)}`);
   else {
     const line = `${consumer} put ${which} into quarantine: ${what.replace(/\.$/, "")}`;
-    const command = printedCommand(context.store.schema, "quarantine list --groups", { route: route?.name });
+    const command = printedCommand(context.store.schema, "quarantine list --groups", { route: route.name });
     log.repeated("error", kind, `${line}${inRoute(context)}. See: ${command}`);
   }
   const arrival = pending === undefined ? "new" : pending.attempts > 0 ? "retry" : "stored";

@@ -6,7 +6,7 @@ import type { LaneContext } from "../lane-context.ts";
 export async function countOthers({ store, name, settings, recent }: LaneContext): Promise<boolean> {
   const { log, route } = settings;
   try {
-    return recent.lastApplied(await lastAppliedMs(store, name.consumer, route?.storesAs));
+    return recent.lastApplied(await lastAppliedMs(store, name.consumer, route.storesAs));
   } catch (error) {
     // The lanes report a database that is away.
     if (!isOutage(error))

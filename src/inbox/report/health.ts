@@ -72,8 +72,7 @@ export function troubleIn(context: LaneContext, isStoreAway: boolean): Trouble {
   if (isStoreAway) return { status: "store-away" };
   const locked = context.upkeep.locked();
   if (locked !== undefined) return { status: "store-away", lastError: locked };
-  // The breakers are those of the handler.
-  const error = context.recent.failing(context.onlyStores !== true && context.breakers.isAnyOpen);
+  const error = context.recent.failing(context.breakers.isAnyOpen);
   const found = { stuck: context.upkeep.stuck.found, placement: context.upkeep.placement.problem };
   return error === undefined
     ? { status: "ok", ...found }
@@ -93,11 +92,11 @@ const othersWaitMs = 500;
 /** What the process records with each heartbeat, so that `admin.consumers()` gives the same answer as `health()`. */
 export async function healthNote(routes: readonly LaneContext[]): Promise<HealthNote | undefined> {
   // What succeeds is counted in other schemas.
-  if (routes.some(({ isStandIn }) => isStandIn === true)) return undefined;
+  if (routes.some(({ role }) => role !== "own")) return undefined;
   const unsure = routes.filter(({ recent }) => recent.dependsOnOthers());
   if (unsure.length > 0) await within(Promise.all(unsure.map(compareWithOthers)), othersWaitMs);
   const failing = routes.filter(({ recent, breakers }) => recent.failing(breakers.isAnyOpen) !== undefined);
-  const names = failing.flatMap(({ settings }) => settings.route?.name ?? []);
+  const names = failing.map(({ settings }) => settings.route.name);
   return {
     failing: failing.length > 0,
     ...(names.length > 0 && { routes: names }),
@@ -116,9 +115,9 @@ interface Facts extends Pick<Health, "idleMs" | "inHand"> {
 
 export function healthOf(context: LaneContext, facts: Facts): Health {
   const { idleMs, inHand, endedWith, trouble } = facts;
-  const refusing = context.upkeep.refusals.reasonOf(context.settings.route?.name);
+  const refusing = context.upkeep.refusals.reasonOf(context.settings.route.name);
   const health = (status: Health["status"], lastError?: string): Health => ({
-    ...(context.settings.route && { route: context.settings.route.name }),
+    route: context.settings.route.name,
     status,
     paused: context.pause.isOn,
     ...(trouble.stuck?.length && !context.pause.isOn ? { stuck: trouble.stuck } : {}),

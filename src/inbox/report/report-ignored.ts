@@ -15,7 +15,7 @@ export function reportIfIgnored(context: LaneContext, item: Item): void {
   if (!wasIgnored(context, item)) return;
   const { route } = context.settings;
   context.tally.add(item.message.producer, "ignored");
-  if (route !== undefined) context.tally.addToRoute(route.storesAs, "ignored");
+  context.tally.addToRoute(route.storesAs, "ignored");
   warnOfSpelling(context, item);
   warnOfDeadLetter(context, item);
   // The caller may give the same message to another route, whose handler takes it.
@@ -23,10 +23,10 @@ export function reportIfIgnored(context: LaneContext, item: Item): void {
 }
 
 /** Warns of an ignored message that may have been moved or dead-lettered. It has then lost its topic, and a type that came from there. */
-function warnOfDeadLetter({ settings: { route, log }, name }: LaneContext, { message, handler }: Item): void {
-  const doubt = doubtAbout(message, route?.handler ?? handler);
+function warnOfDeadLetter({ settings: { route }, name }: LaneContext, { message }: Item): void {
+  const doubt = doubtAbout(message, route.handler);
   if (doubt === undefined) return;
-  (route?.log ?? log).warnOnce(
+  route.log.warnOnce(
     `Consumer ${showValue(name.consumer)} ignores the type ${showValue(message.type, 256)}, ${doubt}`,
   );
 }

@@ -2,17 +2,8 @@ import { ignore } from "../../errors.ts";
 import { publish } from "../../observe/events.ts";
 import { turnAwayAdvice, type RefusalReason, type TurnAwayReason } from "../../message/refusal-reason.ts";
 import { within } from "../../util/within.ts";
-import type { Inbox } from "../inbox.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { countsWaitMs } from "../maintenance/refusal-watch.ts";
-import type { DeclaredRoute } from "../routing/declared-route.ts";
-
-/** The property of a route's inbox with its `RouteRequests`. A receiver may come from another copy of this package. */
-export const ofRequests: unique symbol = Symbol.for("transactional-inbox.route-requests") as never;
-
-/** Returns `undefined` for an inbox of the lower-level calls. */
-export const requestsOf = <Data>(inbox: Inbox<Data>): RouteRequests | undefined =>
-  (inbox as { readonly [ofRequests]?: RouteRequests })[ofRequests];
 
 /** Counts the requests of a route. With many schemas they count in `home`, because a refused request has no tenant. */
 export class RouteRequests {
@@ -24,7 +15,8 @@ export class RouteRequests {
   readonly #context: LaneContext;
   #hasTurnedAway = false;
 
-  constructor({ name, storesAs }: DeclaredRoute, context: LaneContext) {
+  constructor(context: LaneContext) {
+    const { name, storesAs } = context.settings.route;
     this.route = name;
     this.#source = storesAs;
     this.#context = context;
@@ -32,7 +24,7 @@ export class RouteRequests {
 
   /** Tells commands whether the route's receiver stores nothing during a pause. */
   noteTurnsAway(turnsAway: boolean): void {
-    this.#context.settings.route!.watch.noteTurnsAway(this.route, turnsAway);
+    this.#context.settings.route.watch.noteTurnsAway(this.route, turnsAway);
   }
 
   /** A request has passed all checks. Call it before its messages are processed, so that their counts are written together. */
@@ -45,7 +37,7 @@ export class RouteRequests {
   /** Call it when that request has its answer. Never rejects. */
   settled(): Promise<void> | undefined {
     // The call was made in a tenant's schema, and has not written the counts of `home`.
-    return this.#context.isStandIn === true ? this.#context.upkeep.counted() : undefined;
+    return this.#context.role !== "own" ? this.#context.upkeep.counted() : undefined;
   }
 
   /** A request was refused. Never rejects. */

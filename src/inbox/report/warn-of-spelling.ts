@@ -16,18 +16,18 @@ const warned = new WeakMap<Log, Map<string, readonly string[]>>();
 export function warnOfSpelling({ settings, name }: LaneContext, item: Item): void {
   const { route } = settings;
   const { type = "" } = item.message;
-  const handler = route?.handler ?? item.handler;
+  const handler = route.handler;
   const types = ignoresType(handler, type) ? handledTypes(handler) : notesOf(item.message)?.notAmong;
   const handled = types?.get(plainType(type));
   if (handled === undefined || handled === type) return;
-  const log = route?.log ?? settings.log;
+  const log = route.log;
   const ofLog = warned.get(log) ?? new Map<string, readonly string[]>();
-  const key = `${route?.name}\0${handled}`;
+  const key = `${route.name}\0${handled}`;
   const spellings = ofLog.get(key) ?? [];
   if (spellings.length >= mostSpellings || spellings.includes(type)) return;
   warned.set(log, ofLog.set(key, [...spellings, type]));
   log.warn(
     `Consumer ${showValue(name.consumer)} ignores the type ${showValue(type, 256)}, but has a handler for ${showValue(handled, 256)}. ` +
-      `If both mean the same, add the first spelling to byType.${route === undefined ? "" : ` [route ${route.name}]`}`,
+      `If both mean the same, add the first spelling to byType. [route ${route.name}]`,
   );
 }

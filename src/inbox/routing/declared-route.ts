@@ -3,10 +3,7 @@ import type { EffectCheck } from "../handlers/handler-outbox.ts";
 import type { RouteWatch } from "../report/route-watch.ts";
 import type { Message } from "../../message/message.ts";
 
-/** The key under which a declared consumer gives an inbox its route. The command line may be another copy of this package. */
-export const ofRoute: unique symbol = Symbol.for("transactional-inbox.route") as never;
-
-/** The route that an inbox serves. */
+/** The route that an engine serves. */
 export interface DeclaredRoute {
   readonly name: string;
   /** Its name and its former names, as waiting messages carry them. */
@@ -28,20 +25,7 @@ export interface DeclaredRoute {
   /** Where it reports new entries in quarantine, and for which codes. */
   readonly deadLetters?: { readonly destination: string; readonly codes: readonly string[] } | undefined;
   /** Its handler before anything wraps it. A `byType` tells which types it ignores. */
-  readonly handler?: unknown;
+  readonly handler: object;
   /** Knows all routes of the consumer. */
   readonly watch: RouteWatch;
 }
-
-/** Returns the same options with changes to their route. */
-export const withRoute = <Options extends object>(
-  options: Options,
-  changes: Partial<DeclaredRoute>,
-): Options => ({
-  ...options,
-  [ofRoute]: { ...routeIn(options), ...changes },
-});
-
-/** The route of an inbox's options, if a declared consumer made them. */
-export const routeIn = (options: object): DeclaredRoute | undefined =>
-  (options as { readonly [ofRoute]?: DeclaredRoute })[ofRoute];

@@ -3,7 +3,7 @@ import type { OutcomeCounts } from "../report/outcome-counts.ts";
 import type { Kept } from "../source.ts";
 import type { WorkerOptions } from "../worker/worker.ts";
 
-/** How `inbox.run` takes messages from a source. */
+/** How a route takes messages from a source. */
 export interface RunOptions extends WorkerOptions {
   /**
    * `inline`: each message is handled, then acknowledged. `store-first`: each message is stored,

@@ -3,7 +3,6 @@ import { errorToLog } from "../../message/error-text.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Plain } from "../../store/sharing/review.ts";
 import type { KeyOwners } from "../attempt/key-owners.ts";
-import type { Handler } from "../handler.ts";
 import { waitForHandler } from "../handlers/wait-for-handler.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -44,10 +43,10 @@ export class Sharing {
   readonly #settings: InboxSettings;
   readonly #pace: Pace;
   readonly #keyOwners: KeyOwners;
-  readonly #profiles = new WeakMap<Handler, HandlerProfile>();
+  /** What is known about the statements of the handler. */
+  readonly profile: HandlerProfile = new HandlerProfile();
   /** Calls of handlers that were abandoned, until they settle. */
   readonly #abandoned = new Map<Item, Promise<unknown>>();
-  #lastCaller: Handler | undefined;
   #duplicates = 0;
 
   constructor(settings: InboxSettings, pace: Pace, keyOwners: KeyOwners) {
@@ -56,23 +55,16 @@ export class Sharing {
     this.#keyOwners = keyOwners;
   }
 
-  profileOf(handler: Handler): HandlerProfile {
-    let profile = this.#profiles.get(handler);
-    if (profile === undefined) this.#profiles.set(handler, (profile = new HandlerProfile()));
-    return profile;
-  }
-
-  /** How lanes take messages like this one. */
-  planFor({ handler, delivery, pending }: Item, share: PoolShare): LanePlan {
-    if (delivery === undefined && pending === undefined) this.#recognize(handler);
+  /** How lanes take messages now. */
+  plan(share: PoolShare): LanePlan {
     const lanes = share.lanes();
     const locks = Math.floor(share.locks(lanes) / this.#keyOwners.count);
-    const { shared, plain } = this.#wayOf(handler);
+    const { shared, plain } = this.#way();
     if (shared) {
       const { batches, size, keysCollide: fewKeys } = this.#pace;
       // Any other handler could be waiting for the batch behind it.
       const inTurns = lanes > 1 && this.#pace.inTurns && plain !== undefined;
-      const distinctKeys = typeof handler === "function" && this.profileOf(handler).hasCallbacks;
+      const distinctKeys = typeof this.#settings.handler === "function" && this.profile.hasCallbacks;
       return { lanes, batches: inTurns ? 2 : batches, size, distinctKeys, fewKeys, locks, inTurns };
     }
     const size = this.#duplicates < manyDuplicates ? 1 : Math.min(this.#duplicates, this.#settings.maxBatch);
@@ -82,7 +74,7 @@ export class Sharing {
   /** How to try a batch. `undefined`: its messages must not be tried together. */
   wayFor(batch: Batch): Way | undefined {
     if (batch.length === 1) return ownWay;
-    const way = this.#wayOf(batch[0]!.handler);
+    const way = this.#way();
     if (way.shared) return way;
     return this.#duplicates < manyDuplicates ? undefined : ownWay;
   }
@@ -108,10 +100,10 @@ export class Sharing {
   }
 
   /** Has the handler's statements reviewed if that is due, and returns a promise only then. Never rejects. */
-  review({ store, name, settings }: LaneContext, handler: Handler): Promise<void> | undefined {
+  review({ store, name, settings }: LaneContext): Promise<void> | undefined {
     if (settings.transactions !== "auto") return undefined;
-    const profile = this.profileOf(handler);
-    if (!profile.needsReview || this.#decided(handler) !== undefined) return undefined;
+    const { profile } = this;
+    if (!profile.needsReview || this.#decided() !== undefined) return undefined;
     return profile.reviewBy(async (texts) => {
       let tx: LaneTransaction | undefined;
       try {
@@ -126,34 +118,26 @@ export class Sharing {
     });
   }
 
-  health(handler: Handler): TransactionsHealth {
-    const { plain, reason } = this.profileOf(handler);
+  health(): TransactionsHealth {
+    const { plain, reason } = this.profile;
     return (
-      this.#decided(handler) ??
+      this.#decided() ??
       (plain === undefined
         ? { mode: "own", reason }
         : { mode: "shared", reason: "the handler returns plain statements" })
     );
   }
 
-  /** Callers of `processBatch` often write their handler into the call, which makes a new function each time. */
-  #recognize(handler: Handler): void {
-    const last = this.#lastCaller;
-    this.#lastCaller = handler;
-    if (typeof last !== "function" || typeof handler !== "function" || this.#profiles.has(handler)) return;
-    if (last.toString() === handler.toString()) this.#profiles.set(handler, this.profileOf(last));
-  }
-
-  #wayOf(handler: Handler): Way {
-    const decided = this.#decided(handler);
+  #way(): Way {
+    const decided = this.#decided();
     if (decided !== undefined) return decided.mode === "own" ? ownWay : asked;
-    const { plain } = this.profileOf(handler);
+    const { plain } = this.profile;
     return plain === undefined ? ownWay : { shared: true, plain };
   }
 
   /** The choice, if it does not depend on the handler's statements. */
-  #decided(handler: Handler): TransactionsHealth | undefined {
-    const { transactions, maxBatch, orm, around } = this.#settings;
+  #decided(): TransactionsHealth | undefined {
+    const { transactions, maxBatch, orm, around, handler } = this.#settings;
     if (transactions === "own") return { mode: "own", reason: "the option transactions says so" };
     if (maxBatch === 1) return { mode: "own", reason: "maxBatch is 1" };
     if (this.#pace.contended) return { mode: "own", reason: "shared transactions met the locks of others" };

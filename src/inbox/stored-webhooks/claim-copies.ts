@@ -64,7 +64,7 @@ async function take(
     const { fingerprint, message } = item;
     const isOwn = ({ fingerprint: kept, source }: HeldCopy): boolean =>
       (kept.digest === fingerprint.digest || hasPayload(message, kept)) &&
-      (!needsOwnPlace(context, item) || context.settings.route!.names.includes(source));
+      (!needsOwnPlace(context, item) || context.settings.route.names.includes(source));
     return placesOf(item)
       .flatMap((digest) => copies.get(digest) ?? [])
       .find(isOwn);

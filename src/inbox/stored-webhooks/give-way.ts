@@ -32,7 +32,7 @@ export function lineQuestion({ store, name, settings }: LaneContext, batch: Batc
   return {
     own: { schema: store.schema, queue: name.consumer },
     detour: isTenant ? { schema: homeName, queue: detourName(name.consumer, store.schema) } : undefined,
-    sources: settings.route?.names ?? [first.source],
+    sources: settings.route.names,
     tenants: asking.map(({ tenant }) => tenant),
     keys: asking.map(({ message }) => message.key!),
   };

@@ -11,9 +11,8 @@ import type { Store } from "../../store/store.ts";
 import { groupBy } from "../../util/group-by.ts";
 import { within } from "../../util/within.ts";
 import { asError, isStoreAway } from "../failure/classify-error.ts";
-import type { Inbox } from "../inbox.ts";
+import type { RouteEngine } from "../engine.ts";
 import type { Processed } from "../outcome.ts";
-import type { CallOptions } from "../routing/call-options.ts";
 
 /** Long enough for a schema to count as silent. */
 const turnMs = 5_000;
@@ -24,42 +23,38 @@ export interface KeepingParts {
   readonly stores: SchemaStores;
   /** The store of `home` that does not wait for handlers. */
   readonly storing: Store;
-  readonly home: Inbox;
-  readonly detourOf: (name: string, store: Store) => Inbox;
+  readonly home: RouteEngine;
+  readonly detourOf: (name: string, parts: { readonly store: Store }) => RouteEngine;
 }
 
-/** Webhooks of one schema and source that are stored together. The list is emptied when their turn comes. */
+/** Webhooks of one schema that are stored together. The list is emptied when their turn comes. */
 interface Group {
   readonly webhooks: Message[];
-  readonly kept: Promise<readonly Processed[]>;
+  readonly kept: Promise<readonly Processed<never>[]>;
 }
 
-type Keep = (own: Inbox, webhook: Message, call: CallOptions) => Promise<Processed>;
+type Keep = (own: RouteEngine, webhook: Message) => Promise<Processed<never>>;
 
 /** Returns `accept` for the webhook of a tenant. While its schema is locked, the webhook waits in `home`, as a broker's message does. */
 export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingParts): Keep {
-  const detours = new Map<string, Inbox>();
-  /** The last group of each schema and source. The next one waits for it, so that the webhooks of a key go to the same place. */
+  const detours = new Map<string, RouteEngine>();
+  /** The last group of each schema. The next one waits for it, so that the webhooks of a key go to the same place. */
   const last = new Map<string, Group>();
 
   /** Finds the webhooks that can go to their own schema: it is not locked, and none of their key waits in `home`. */
-  async function direct(
-    schema: string,
-    webhooks: readonly Message[],
-    source: string,
-  ): Promise<readonly Message[]> {
+  async function direct(schema: string, webhooks: readonly Message[]): Promise<readonly Message[]> {
     if (stores.isSilent(schema)) return [];
     if ((await tableLocks(storing, schema)).some(({ table }) => readFirst.includes(table))) return [];
     const name = detourName(home.consumer, schema);
     if (!(await waits(inTime(storing), name))) return webhooks;
     const lines = [...groupBy(webhooks, ({ tenant, key }) => `${tenant}\0${key}`).values()];
-    const areKept = await Promise.all(lines.map(([first]) => home.answers.waits(first!, source, name)));
+    const areKept = await Promise.all(lines.map(([first]) => home.answers.waits(first!, name)));
     return lines.filter((_, i) => !areKept[i]).flat();
   }
 
-  async function keep(own: Inbox, webhooks: readonly Message[], call: CallOptions): Promise<Processed[]> {
+  async function keep(own: RouteEngine, webhooks: readonly Message[]): Promise<Processed<never>[]> {
     const schema = stores.schemaOf(webhooks[0]!);
-    const found = await direct(schema, webhooks, call.source!).catch((error: unknown) =>
+    const found = await direct(schema, webhooks).catch((error: unknown) =>
       isStoreAway(error) ? asError(error) : webhooks,
     );
     // A second try would only double the wait.
@@ -68,7 +63,7 @@ export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingPart
       for (const webhook of webhooks) ensureRequestState(webhook).storing = failed;
       return webhooks.map(() => failed);
     }
-    const tried = found.length > 0 ? await own.accept(found, call) : [];
+    const tried = found.length > 0 ? await own.accept(found) : [];
     const isBusy = tried.some(({ outcome }) => outcome === "busy");
     const isAway =
       stores.isSilent(schema) || (isBusy && (await tableLocks(storing, schema).catch(() => [])).length > 0);
@@ -80,26 +75,25 @@ export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingPart
       const name = detourName(home.consumer, schema);
       for (const state of left.map(ensureRequestState))
         state.unapplied = state.unapplied?.isCopy ? detouredCopy : undefined;
-      if (!detours.has(name)) detours.set(name, detourOf(name, storing));
-      for (const [i, kept] of (await detours.get(name)!.accept(left, call)).entries())
-        outcomes.set(left[i]!, kept);
+      if (!detours.has(name)) detours.set(name, detourOf(name, { store: storing }));
+      for (const [i, kept] of (await detours.get(name)!.accept(left)).entries()) outcomes.set(left[i]!, kept);
     }
     return webhooks.map((webhook) => outcomes.get(webhook)!);
   }
 
-  function openGroup(key: string, own: Inbox, call: CallOptions): Group {
-    const turn = within(last.get(key)?.kept.catch(ignore) ?? Promise.resolve(), turnMs);
+  function openGroup(schema: string, own: RouteEngine): Group {
+    const turn = within(last.get(schema)?.kept.catch(ignore) ?? Promise.resolve(), turnMs);
     const webhooks: Message[] = [];
-    const kept: Promise<Processed[]> = turn
-      .then(() => keep(own, webhooks.splice(0), call))
-      .finally(() => last.get(key)?.kept === kept && last.delete(key));
-    return last.set(key, { webhooks, kept }).get(key)!;
+    const kept: Promise<Processed<never>[]> = turn
+      .then(() => keep(own, webhooks.splice(0)))
+      .finally(() => last.get(schema)?.kept === kept && last.delete(schema));
+    return last.set(schema, { webhooks, kept }).get(schema)!;
   }
 
-  return async (own, webhook, call) => {
-    const key = `${stores.schemaOf(webhook)}\0${call.source}`;
-    const open = last.get(key);
-    const { webhooks, kept } = open?.webhooks.length ? open : openGroup(key, own, call);
+  return async (own, webhook) => {
+    const schema = stores.schemaOf(webhook);
+    const open = last.get(schema);
+    const { webhooks, kept } = open?.webhooks.length ? open : openGroup(schema, own);
     const place = webhooks.push(webhook) - 1;
     return (await kept)[place]!;
   };

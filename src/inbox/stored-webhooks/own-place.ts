@@ -52,7 +52,7 @@ export async function takeOwnPlace(
   const places = await findPlaces(store, digests);
   const isCopy = item.request?.unapplied?.isCopy === true;
   const own = places
-    .filter(({ source = "" }) => (settings.route?.names ?? [item.source]).includes(source))
+    .filter(({ source = "" }) => settings.route.names.includes(source))
     .filter(({ fingerprint }) => fingerprint === item.fingerprint.digest)
     // A worker that has the copy may have read an older state already.
     .find((place) => as === "failed" || (place.isCopy && (isCopy || place.isResting === true)));
@@ -66,7 +66,7 @@ export async function takeOwnPlace(
   )
     return false;
   // The row of the id itself stays, because another route may go by ids. If one is known to, the row is left to it.
-  const isFree = first === undefined && settings.route?.sharesIds !== true;
+  const isFree = first === undefined && settings.route.sharesIds !== true;
   if (own === undefined && !isFree && second?.isApplied === true) await forgetAppliedNow(store, second);
   const other = second?.isApplied === false ? siblingDigest(digests[0], randomUUID()) : digests[1];
   const digest = own?.digest ?? (isFree ? digests[0] : other);

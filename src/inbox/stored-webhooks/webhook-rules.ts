@@ -5,36 +5,33 @@ import { headersToStore, noRequest, requestHeader, storedRequestOf } from "../..
 import type { Item } from "../item.ts";
 import type { InboxSettings } from "../options.ts";
 
-/** The sources of webhooks, by the bound handler of their route or their receiver's worker. Earlier releases stored some webhooks without their request. */
-export const webhookSources = new WeakMap<object, readonly string[]>();
-
 /** Whether a message is a webhook that a receiver has stored. */
-export function isStoredWebhook({ message, handler, source }: Item): boolean {
+export function isStoredWebhook({ message, source, isAmongWebhooks }: Item): boolean {
   const request = storedRequestOf(message);
   if (request?.source === source) return true;
   // Release 0.4.0 did not record whether Pub/Sub had pushed a message in order.
   if (message.origin !== undefined) return false;
+  // Earlier releases stored some webhooks without their request.
   return (
-    (webhookSources.get(handler)?.includes(source) === true && mayHaveBeenRequest(message)) ||
-    (request !== undefined && source.startsWith("http:"))
+    (isAmongWebhooks && mayHaveBeenRequest(message)) || (request !== undefined && source.startsWith("http:"))
   );
 }
 
 /** Whether a message belongs to a route that stores the webhooks for which it has no time. */
-export const mayBeStored = ({ line, handler }: Item): boolean =>
-  line !== undefined || webhookSources.has(handler);
+export const mayBeStored = ({ line, isAmongWebhooks }: Item): boolean =>
+  line !== undefined || isAmongWebhooks;
 
 /** Whether a message comes from the waiting queue, and nothing says that it reached its route without a request. */
 export const mayHaveBeenRequest = (message: Message): boolean =>
   notesOf(message)?.taken !== undefined && message.headers[requestHeader] !== noRequest;
 
 /** The headers to store with a message. They tell a worker whether it was a webhook. */
-export function headersOf({ message, handler, source, request }: Item): Message["headers"] {
+export function headersOf({ message, source, request, isAmongWebhooks }: Item): Message["headers"] {
   const headers =
     request?.webhook?.source === source
       ? headersToStore(message, request.webhook, request.unapplied?.isCopy)
       : message.headers;
-  const isNew = webhookSources.has(handler) && notesOf(message)?.taken === undefined;
+  const isNew = isAmongWebhooks && notesOf(message)?.taken === undefined;
   return isNew ? { [requestHeader]: noRequest, ...headers } : headers;
 }
 
@@ -58,5 +55,5 @@ export function isPassedAfterFailure({ retry }: InboxSettings, item: Item): bool
 }
 
 /** See `Prober`. Stored webhooks resume within `retry.maxDelayMs`, also after an outage. */
-export const longestDeferralMs = ({ retry }: InboxSettings, handler: object): number =>
-  (webhookSources.has(handler) ? retry.counted : retry.uncounted).maxDelayMs;
+export const longestDeferralMs = ({ retry, storesWebhooks }: InboxSettings): number =>
+  (storesWebhooks ? retry.counted : retry.uncounted).maxDelayMs;

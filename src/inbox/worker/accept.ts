@@ -106,7 +106,7 @@ async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
   for (const item of fresh) settleStored(context, item);
   const stored = known.flatMap(({ item, as }) => (as === "stored" ? [storedMessage(item)] : []));
   // This delivery is acknowledged, so a copy that a failed one has left need not wait for a repeat any more.
-  if (stored.length > 0 && settings.route !== undefined && storing !== acceptUnapplied)
+  if (stored.length > 0 && storing !== acceptUnapplied)
     await acceptUnapplied(store, name, claimLockTimeoutMs, stored).catch((error: unknown) => {
       const text = `A message is stored already. It waits for its next attempt, because it could not be made due: ${settings.log.textOf(error)}`;
       settings.log.repeated("warn", "copy not due", text);
@@ -147,7 +147,7 @@ const isSentInOrder = ({ message }: Item): boolean => notesOf(message)?.sentInOr
 async function acceptByOffset(context: LaneContext, batch: Batch): Promise<Batch> {
   const { store, name, settings } = context;
   const { claimLockTimeoutMs } = settings.transaction;
-  for (const item of batch) item.hasHandler = takesTypeOf(settings.route?.handler, item.message);
+  for (const item of batch) item.hasHandler = takesTypeOf(settings.route.handler, item.message);
   const records = batch.flatMap((item) =>
     item.position === undefined ? [] : [{ message: storedMessage(item), position: item.position }],
   );

@@ -27,6 +27,5 @@ export async function joinCall(
 export async function noteNextDue({ call, context, router }: CallInSchema): Promise<void> {
   const { store, name, pause } = context;
   if (pause.isOn) return;
-  const sources = await router.sourcesIn(store, name.consumer);
-  call.messages.noteDue(await nextDue(store, name.consumer, sources));
+  call.messages.noteDue(await nextDue(store, name.consumer, router.names));
 }

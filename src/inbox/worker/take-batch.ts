@@ -85,7 +85,7 @@ function countWithin(batch: readonly Queued[], mostKeys: number): number {
 }
 
 const goTogether = (first: Item, item: Item): boolean =>
-  item.handler === first.handler &&
+  item.limit?.deadline === first.limit?.deadline &&
   (item.position === undefined) === (first.position === undefined) &&
   (item.pending === undefined) === (first.pending === undefined) &&
   // A message that was delivered before may have ended a process, so it is not mixed with new ones.

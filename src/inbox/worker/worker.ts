@@ -5,7 +5,6 @@ import { largestGroup } from "../../queue/crash-guard.ts";
 import { createGate, type Gate } from "../../queue/gate.ts";
 import type { ScheduledCall } from "../../queue/scheduled-call.ts";
 import { cuttableStore } from "../../store/cuttable-store.ts";
-import { ping } from "../../store/ping.ts";
 import { listen } from "../../store/queue/hints.ts";
 import { openSlots } from "../../store/queue/slots.ts";
 import type { Store } from "../../store/store.ts";
@@ -14,7 +13,6 @@ import { within } from "../../util/within.ts";
 import { keepMessages } from "../failure/keep-messages.ts";
 import { ServerGate } from "../outage/server-gate.ts";
 import { createStoreWatch } from "../outage/store-watch.ts";
-import type { Handler } from "../handler.ts";
 import { rollbackMs } from "../handlers/interrupt.ts";
 import { troubleIn, type Trouble } from "../report/health.ts";
 import type { Batch, Item } from "../item.ts";
@@ -26,7 +24,6 @@ import { joinCall } from "./join-call.ts";
 import { createLanes, type Lane, type Lanes } from "./lanes.ts";
 import type { Processed } from "../outcome.ts";
 import { PoolShare } from "./pool-share.ts";
-import type { Protection } from "../protection.ts";
 import { QueueFeed } from "./queue-feed.ts";
 import { Rereader } from "./rereader.ts";
 import { createSourceAcceptor, type SourceAcceptor } from "./accept.ts";
@@ -36,17 +33,11 @@ import { isOfSource, isPaused, waitOutPause, type PauseParts } from "./wait-out-
 import type { Wakers } from "./wakers.ts";
 import { workLane } from "../attempt/work-lane.ts";
 import { atGates, runsInGroup, workGuarded } from "../crash/work-guarded.ts";
-import { shareWithin, unshared, type Share } from "../share.ts";
+import { createShare, shareWithin, type Share } from "../share.ts";
 import type { Router } from "../routing/router.ts";
-import type { RunMode } from "../routing/routing.ts";
 
 /** How `run` and `work` handle messages from the waiting queue. */
 export interface WorkerOptions {
-  /**
-   * How to tell new messages from old ones, if not as `createInbox` says. Give the same to all workers that take the messages of one
-   * source.
-   */
-  readonly protect?: Protection | undefined;
   /** How long `stop` waits for handlers before it interrupts them, in milliseconds. Default 10,000. */
   readonly stopTimeoutMs?: number | undefined;
   /**
@@ -56,8 +47,8 @@ export interface WorkerOptions {
   readonly workerLeaseMs?: number | undefined;
   /**
    * Whether to listen (NOTIFY) for messages that other processes store, on a connection beside the pool.
-   * Without it, or if a pooler blocks it, an idle worker looks once a second, and a declared consumer twice. Default: true for `work` and
-   * `store-first`, false for a run that handles inline.
+   * Without it, or if a pooler blocks it, an idle consumer looks twice a second. Default: true, except for a route that
+   * handles the messages of its source inline.
    */
   readonly listen?: boolean | undefined;
   /** Reads a retried delivery again if it was malformed, or has no type. Default: the format of the source or the receiver. */
@@ -97,9 +88,11 @@ export interface Worker {
   close(): Promise<void>;
 }
 
+/** What a worker does with messages of a source. `inline`: handles them. `store-first`: stores them, and then handles them. */
+export type RunMode = "inline" | "store-first";
+
 export interface WorkerParts {
   readonly context: LaneContext;
-  readonly handler: Handler;
   readonly options: WorkerOptions;
   readonly mode: RunMode;
   readonly wakers: Wakers;
@@ -151,7 +144,6 @@ export type CreateWorker = (parts: WorkerParts) => Worker;
 
 export function createWorker({
   context,
-  handler,
   options,
   mode,
   wakers,
@@ -195,8 +187,8 @@ export function createWorker({
   let retired: InboxError | undefined;
   const makeWatch = (polls: boolean): ConsumerWatch => new ConsumerWatch(context, { leaseMs, polls });
   // A scheduled call may be frozen with workers that have not ended, so its workers do not share a watch.
-  const isShared = share !== unshared && call === undefined;
-  const watch = host?.watch ?? (isShared ? share("watch", () => makeWatch(true)) : makeWatch(false));
+  const watch =
+    host?.watch ?? (call === undefined ? share("watch", () => makeWatch(true)) : makeWatch(false));
   const { guard } = watch;
   const gate = host?.gate ?? createGate();
   const own = passesOn ? createGate() : gate;
@@ -218,7 +210,6 @@ export function createWorker({
   const due = call !== undefined && host === undefined ? new DueWatch() : undefined;
   const feed = new QueueFeed({
     context: running,
-    handler,
     lanes,
     router,
     isEnding,
@@ -227,7 +218,7 @@ export function createWorker({
     workerId: guard.workerId,
     leaseMs,
     // A schema's store ends with its worker, so it cannot renew the leases of other routes.
-    share: host === undefined ? shareWithin(share, call) : unshared,
+    share: host === undefined ? shareWithin(share, call) : createShare(),
     format: options.format,
     onSettled: told.onPendingSettled,
     isPolled: host !== undefined || watch.polls,
@@ -259,7 +250,7 @@ export function createWorker({
   };
 
   function planFor(first: Item): LanePlan {
-    const plan = context.sharing.planFor(first, ofPool);
+    const plan = context.sharing.plan(ofPool);
     return !passesOn && runsInGroup(guard, first)
       ? { ...plan, size: Math.min(settings.maxBatch, Math.max(largestGroup, context.pace.fitting)) }
       : plan;
@@ -326,7 +317,6 @@ export function createWorker({
       if (call === undefined) context.upkeep.begin();
       await router.start();
       rereader?.start();
-      if (mode === "store-only") return ping(servers.learning());
       await watch.join(watched);
       await openSlots(servers.learning(), [name.consumer]);
       await context.pause.load(store);
@@ -346,7 +336,7 @@ export function createWorker({
     pendingInHand: () => feed.inHand,
     trouble: () => ({
       ...troubleIn(context, outages.isOutage()),
-      transactions: mode === "store-only" ? undefined : context.sharing.health(handler),
+      transactions: context.sharing.health(),
     }),
     listening: () => stopListening !== undefined && watch.isListening,
     drained: () => rereader?.drained().then(() => feed.drained()) ?? feed.drained(),

@@ -1,9 +1,4 @@
-import { buildInbox } from "../../inbox/build-inbox.ts";
-import { limits } from "../../inbox/limits.ts";
-import { routeIn } from "../../inbox/routing/declared-route.ts";
-import { routingOf } from "../../inbox/routing/declared-router.ts";
 import type { Store } from "../../store/store.ts";
-import { tuned } from "../../util/tuning.ts";
 import { chooserFor, type Chooser } from "./choose.ts";
 import { watchDoubts } from "./doubts.ts";
 import type { Declared, ReplayBasis } from "./replay-basis.ts";
@@ -12,9 +7,6 @@ import type { Declared, ReplayBasis } from "./replay-basis.ts";
 export const declaredBasis = (declared: Declared): ReplayBasis => ({
   declared,
   homeOf: () => Promise.resolve(declared.home),
-  // Not the route's `inboxWith`: a bundle has its own copy of this package, which would not see the gate that holds back effects.
-  createInbox: (options) =>
-    buildInbox(options, { limits: tuned(options, limits), routing: routingOf(routeIn(options)!) }),
   async chooserFor(store, target, { originals, home }) {
     const ofAll = await chooserFor(store, target, { originals, home: home?.store });
     return { originals, ...(await watchDoubts(store, { ...target, originals }, inOwnSchema(store, ofAll))) };

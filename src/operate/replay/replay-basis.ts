@@ -1,5 +1,3 @@
-import type { Inbox } from "../../inbox/inbox.ts";
-import type { InboxOptions } from "../../inbox/options.ts";
 import type { Home } from "../../store/many-schemas/home.ts";
 import type { Store } from "../../store/store.ts";
 import type { Watched } from "./choose.ts";
@@ -19,8 +17,6 @@ export interface ReplayBasis {
   readonly declared?: Declared;
   /** Resolves with the schema `inbox`, if the store's schema is one of many. */
   homeOf(store: Store, consumer: string | undefined): Promise<Home | undefined>;
-  /** Makes the inbox that applies the messages. */
-  createInbox(options: InboxOptions): Inbox;
   /** Makes the chooser of the policy. Also resolves with the originals, to which it may add what it infers. */
   chooserFor(
     store: Store,

@@ -1,6 +1,7 @@
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import { codeOf, ignore, InboxError } from "../../errors.ts";
-import type { InboxOptions } from "../../inbox/options.ts";
+import { createEngine } from "../../inbox/route-engine.ts";
+import type { EngineOptions } from "../../inbox/options.ts";
 import type { Run, RunOptions } from "../../inbox/run/run.ts";
 import { quarantine } from "../../inbox/handler.ts";
 import { aroundFrom, type Around } from "../../inbox/handlers/around.ts";
@@ -57,8 +58,8 @@ export interface ReplayOptions extends Decider {
   readonly fromStart?: boolean | undefined;
   /** Goes on although the messages lack the tenant that the original's have. Default false. */
   readonly allowMissingTenant?: boolean | undefined;
-  /** More options of `createInbox`, such as `handlerVersion`, `payloadSchema` and `lanes`. */
-  readonly inbox?: Partial<Omit<InboxOptions, "store" | "consumer">> | undefined;
+  /** The options of the route's engine. */
+  readonly inbox: EngineOptions;
 }
 
 export interface ReplayReport {
@@ -126,8 +127,8 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
   const decider = checkedDecider(options);
   if (messagesPerSecond !== undefined)
     wholeNumber("messagesPerSecond", messagesPerSecond, messagesPerSecond, 1, 1_000_000);
-  const handlerVersion = options.inbox?.handlerVersion ?? "1";
-  const around = aroundFrom(options.inbox?.around);
+  const handlerVersion = options.inbox.handlerVersion ?? "1";
+  const around = aroundFrom(options.inbox.around);
   const counter = new ReplayCounter();
   let refused: InboxError | undefined;
   let run: Run | undefined;
@@ -135,9 +136,8 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
 
   const counts = (): ReplayCounts => counter.counts();
   const stopRun = (): void => void run?.stop().catch(() => undefined);
-  const handler = handlerUnder(target, options.handler);
   const repaired = new Map<string, readonly Fingerprint[]>();
-  const mode = fingerprintMode(options.inbox?.fingerprint);
+  const mode = fingerprintMode(options.inbox.fingerprint);
   const onChoice = (choice: Choice, message: Message): void => {
     if (choice === "repaired" || choice === "repaired-and-late") {
       const digest = identityDigest(target.consumer, message);
@@ -162,13 +162,14 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
     const home = await basis.homeOf(store, target.of);
     const own = { ...options, store: home ? await tenantPathOf(store) : store };
     const onKnown = guard ? undefined : (digest: string): void => void counter.knownEffects.add(digest);
-    const inbox = basis.createInbox(
-      inboxOptionsFor(own, target, { handlerVersion, guard, onKnown, repaired, watch }),
+    // Not the route's `engineWith`: a bundle has its own copy of this package, which would not see the gate that holds back effects.
+    const engine = createEngine(
+      engineOptionsFor(own, target, { handlerVersion, guard, onKnown, repaired, watch }),
     );
-    const recalled = await recall(store, target, { home, idTime: options.inbox?.idTime, basis });
+    const recalled = await recall(store, target, { home, idTime: options.inbox.idTime, basis });
     const { choose: byPolicy, warnings, doubt, originals } = recalled;
     const choose = tenants ? judgingFirst(tenants, byPolicy) : byPolicy;
-    for (const warning of warnings) inbox.log.warn(warning);
+    for (const warning of warnings) engine.log.warn(warning);
     for await (const message of repairedBefore(store, target, originals)) onChoice("repaired", message);
     const opened = await source.open({
       consumer: target.consumer,
@@ -180,16 +181,16 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
       temporary: true,
     });
     const counting = { [tuning]: { onSettled: counter.settled.bind(counter) } } as RunOptions;
-    if (messagesPerSecond === undefined) run = inbox.run(chosen, handler, counting);
+    if (messagesPerSecond === undefined) run = engine.run(chosen, counting);
     else {
       // Few messages wait in this process, so that it does not catch up all at once after a stall of the database.
       const maxInHand = Math.max(1, Math.min(4_000, Math.ceil(messagesPerSecond / 4)));
-      run = inbox.run(paced(chosen, messagesPerSecond), handler, { ...counting, maxInHand });
+      run = engine.run(paced(chosen, messagesPerSecond), { ...counting, maxInHand });
     }
     if (stopped) stopRun();
     await run.finished.finally(() => {
       const inDoubt = doubt();
-      if (inDoubt !== undefined) inbox.log.warn(inDoubt);
+      if (inDoubt !== undefined) engine.log.warn(inDoubt);
     });
     if (refused !== undefined) throw refused;
   }
@@ -256,7 +257,7 @@ async function checkSource(
   return undefined;
 }
 
-interface InboxParts {
+interface EngineParts {
   readonly handlerVersion: string;
   readonly guard: EffectGuard | undefined;
   readonly onKnown: OnKnownEffect | undefined;
@@ -265,12 +266,13 @@ interface InboxParts {
   readonly repaired: ReadonlyMap<string, readonly Fingerprint[]>;
 }
 
-function inboxOptionsFor(
-  { store, inbox }: ReplayOptions,
-  { consumer }: ReplayTarget,
-  { handlerVersion, guard, onKnown, repaired, watch }: InboxParts,
-): InboxOptions {
-  const inner = guard?.around ?? inbox?.around;
+function engineOptionsFor(
+  { store, inbox, handler }: ReplayOptions,
+  target: ReplayTarget,
+  { handlerVersion, guard, onKnown, repaired, watch }: EngineParts,
+): EngineOptions {
+  const { consumer } = target;
+  const inner = guard?.around ?? inbox.around;
   const wasRepaired = (message: Message): boolean =>
     (repaired.get(identityDigest(consumer, message)) ?? []).some((payload) => hasPayload(message, payload));
   const around: Around = (context, next) => {
@@ -279,12 +281,15 @@ function inboxOptionsFor(
     return onKnown === undefined ? call() : knownEffectWatch.run(onKnown, call);
   };
   const constants = {
-    ...(inbox as { readonly [tuning]?: object } | undefined)?.[tuning],
+    ...inbox[tuning],
     gate: guard?.gate,
     onKnown,
   };
   return {
-    ...{ ...inbox, [tuning]: constants },
+    ...inbox,
+    [tuning]: constants,
+    handler: handlerUnder(target, handler),
+    storesWebhooks: false,
     store,
     consumer,
     // The options may be those of the original consumer.
@@ -296,7 +301,7 @@ function inboxOptionsFor(
       if (codeOf(error) === "provider-missing") watch.refused(error as InboxError);
       // A refused effect is not the message's fault, so it does not count as an attempt.
       if (error instanceof InboxError && error.code === "effect-refused") return "environment";
-      return inbox?.classifyError?.(error);
+      return inbox.classifyError?.(error);
     },
   };
 }

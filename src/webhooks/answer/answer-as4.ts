@@ -18,9 +18,9 @@ import { responseOf } from "./stored-response.ts";
  * of the first message, byte for byte. A message that failed gets no receipt, so that its sender repeats it. A response of the
  * handler is not sent.
  */
-export async function answerAs4<Data>(message: Message, verified: VerifiedRequest<Data>): Promise<Response> {
+export async function answerAs4(message: Message, verified: VerifiedRequest): Promise<Response> {
   const { signed, options, settings, now } = verified;
-  const { inbox, as4 = {} } = options;
+  const { engine, as4 = {} } = options;
   // A receipt would tell the sender that everything has arrived.
   const notes: As4Notes | undefined = notesOf(message);
   if (notes?.lacksPart) {
@@ -54,15 +54,15 @@ export async function answerAs4<Data>(message: Message, verified: VerifiedReques
     ignoresResponse: true,
     fallback: () => answerWith(receipt),
   });
-  await countTurnedAway(inbox, [message], [processed]);
+  await countTurnedAway(engine, [message], [processed]);
   if (processed.settle === "retry") return outcomeResponse(processed);
   if (processed.outcome === "conflict") return responseOf(await answerWith(conflictSignal(partsOf())));
-  const stored = answer ?? (await inbox.answers.find(message));
+  const stored = answer ?? (await engine.answers.find(message));
   // If it was received in another way, or is in quarantine, it has no receipt yet.
-  return responseOf(stored ?? (await inbox.answers.keepNow(message, await answerWith(receipt))));
+  return responseOf(stored ?? (await engine.answers.keepNow(message, await answerWith(receipt))));
 }
 
-function userMessageIn<Data>({ delivery, signed }: VerifiedRequest<Data>): string {
+function userMessageIn({ delivery, signed }: VerifiedRequest): string {
   const opened = openAs4(delivery, signed.body);
   const envelope = typeof opened === "string" ? undefined : decodeXml(opened.envelope);
   // The format has read this envelope before.

@@ -1,7 +1,7 @@
 import type { Answer } from "../../inbox/calls/answers.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
 import { senderIn } from "../../message/senders/sender.ts";
-import { noteExchange } from "../../consumer/bind-handler.ts";
+import { noteExchange } from "../exchange.ts";
 import type { ReceiverSettings, VerifiedRequest } from "../http-options.ts";
 import { processKeeping } from "./keep-answer.ts";
 import { combinedResponse, outcomeResponse } from "./outcome-response.ts";
@@ -10,9 +10,9 @@ import { emptyAnswer, responseOf } from "./stored-response.ts";
 import { answerAs4 } from "./answer-as4.ts";
 
 /** Processes the messages of a request, and returns one response for all of them. */
-export async function answerMessages<Data>(
+export async function answerMessages(
   messages: readonly Received[],
-  verified: VerifiedRequest<Data>,
+  verified: VerifiedRequest,
 ): Promise<Response> {
   const { options, settings, settle } = verified;
   const [first] = messages;
@@ -20,9 +20,7 @@ export async function answerMessages<Data>(
   refuseUnreadable(messages, settings);
   if (messages.length > 1) return answerBatch(messages, verified);
   if (isRejected(first)) {
-    const [processed] = await settle([first], async (call) => [
-      await options.inbox.process(first, () => undefined, call),
-    ]);
+    const [processed] = await settle([first], async (call) => [await options.engine.process(first, call)]);
     return outcomeResponse(processed!, settings.settledStatus);
   }
   if (settings.format?.name !== "as4") return answerOne(first, verified);
@@ -44,7 +42,7 @@ function refuseUnreadable(messages: readonly Received[], { format, knowsSenders 
   }
 }
 
-async function answerOne<Data>(message: Message, verified: VerifiedRequest<Data>): Promise<Response> {
+async function answerOne(message: Message, verified: VerifiedRequest): Promise<Response> {
   const { settle, settings, options } = verified;
   let stored: Answer | undefined;
   const [processed] = await settle([message], async (call) => {
@@ -52,18 +50,18 @@ async function answerOne<Data>(message: Message, verified: VerifiedRequest<Data>
     stored = answered.answer;
     return [answered.processed];
   });
-  if (processed!.outcome === "duplicate") stored ??= await options.inbox.answers.find(message);
+  if (processed!.outcome === "duplicate") stored ??= await options.engine.answers.find(message);
   return stored === undefined
     ? outcomeResponse(processed!, settings.settledStatus)
     : responseOf(forSender(stored, verified));
 }
 
 /** A sender repeats a webhook until it gets the status that it counts as delivered. */
-function forSender<Data>(stored: Answer, { options, settings }: VerifiedRequest<Data>): Answer {
+function forSender(stored: Answer, { options, settings }: VerifiedRequest): Answer {
   if (senderIn(options) === undefined) return stored;
   const { settledStatus, source } = settings;
   if (stored.status > 299) {
-    options.inbox.log.warnOnce(
+    options.engine.log.warnOnce(
       `A webhook of ${source} has come again, whose handler had answered ${stored.status} before the route had a sender. Its changes were committed then, and may be half done. It is acknowledged now.`,
     );
     return { ...emptyAnswer(stored.request), status: settledStatus ?? 204 };
@@ -73,11 +71,11 @@ function forSender<Data>(stored: Answer, { options, settings }: VerifiedRequest<
   return fits ? { ...stored, status: settledStatus } : stored;
 }
 
-async function answerBatch<Data>(
+async function answerBatch(
   messages: readonly Received[],
-  { request, settings, settle, handler, options: { inbox } }: VerifiedRequest<Data>,
+  { request, settings, settle, options: { engine } }: VerifiedRequest,
 ): Promise<Response> {
-  noteExchange(messages, { handler, request });
-  const processed = await settle(messages, (call) => inbox.processBatch(messages, handler, call));
+  noteExchange(messages, { route: engine.route, request });
+  const processed = await settle(messages, (call) => engine.processBatch(messages, call));
   return combinedResponse(processed, settings.settledStatus);
 }

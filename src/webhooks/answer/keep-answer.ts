@@ -1,16 +1,16 @@
 import type { Answer, RequestMark } from "../../inbox/calls/answers.ts";
 import type { Processed } from "../../inbox/outcome.ts";
-import type { ReceiverCallOptions } from "../../inbox/routing/call-options.ts";
+import type { CallLimits } from "../../inbox/calls/begin-limit.ts";
 import { notesOf } from "../../message/create-message.ts";
 import type { Message } from "../../message/message.ts";
-import { noteExchange, type Keeping } from "../../consumer/bind-handler.ts";
+import { noteExchange, type Keeping } from "../exchange.ts";
 import type { VerifiedRequest } from "../http-options.ts";
 import { storedResponse } from "./stored-response.ts";
 
 /** How to process a message, and what to store as its response. */
 export interface KeepOptions {
-  /** The options of the call. Default: only the receiver's source. */
-  readonly call?: ReceiverCallOptions;
+  /** Until when the message may begin. */
+  readonly call?: CallLimits | undefined;
   /** The method and target, if only the same ones may get the stored response. */
   readonly requestLine?: string;
   /** Shows other processes that this request is running. */
@@ -28,13 +28,13 @@ export interface Answered {
 }
 
 /** Processes one message, and stores the response in the transaction that applies it. */
-export async function processKeeping<Data>(
+export async function processKeeping(
   message: Message,
-  { request, handler, options: { inbox }, settings }: VerifiedRequest<Data>,
-  { requestLine = "", mark, fallback, ignoresResponse, call = { source: settings.source } }: KeepOptions = {},
+  { request, options: { engine }, settings }: VerifiedRequest,
+  { requestLine = "", mark, fallback, ignoresResponse, call }: KeepOptions = {},
 ): Promise<Answered> {
   const keeping: Keeping = {
-    answers: inbox.answers,
+    answers: engine.answers,
     mark,
     isRequired: fallback !== undefined,
     answerFor: (response) =>
@@ -42,8 +42,8 @@ export async function processKeeping<Data>(
         ? fallback?.()
         : storedResponse(response, requestLine, settings.maxAnswerBytes),
   };
-  noteExchange([message], { handler, request, keeping });
-  const processed = await inbox.process(message, handler, call);
+  noteExchange([message], { route: engine.route, request, keeping });
+  const processed = await engine.process(message, call);
   // The second copy that no handler takes counts as a duplicate, although its response is not stored.
   const isOwn =
     processed.outcome === "applied" ||

@@ -18,11 +18,11 @@ export class KeyedRequests {
   /** The requests that this process is handling, by identity. */
   readonly #running = new Map<string, RequestMark>();
 
-  async answer<Data>(message: Message, verified: VerifiedRequest<Data>): Promise<Response> {
+  async answer(message: Message, verified: VerifiedRequest): Promise<Response> {
     const { request, options } = verified;
     const { pathname, search } = new URL(request.url);
     const requestLine = `${request.method} ${pathname}${search}`;
-    const mark = options.inbox.answers.markOf(message, requestLine);
+    const mark = options.engine.answers.markOf(message, requestLine);
     const other = this.#running.get(mark.digest);
     if (other !== undefined) return other.body === mark.body ? inUse() : reused();
     this.#running.set(mark.digest, mark);
@@ -34,16 +34,16 @@ export class KeyedRequests {
   }
 }
 
-async function answerFirst<Data>(
+async function answerFirst(
   message: Message,
-  verified: VerifiedRequest<Data>,
+  verified: VerifiedRequest,
   { requestLine, mark }: { readonly requestLine: string; readonly mark: RequestMark },
 ): Promise<Response> {
   const fallback = async (): Promise<Answer> => emptyAnswer(requestLine);
   const { processed, answer } = await processKeeping(message, verified, { requestLine, mark, fallback });
-  await countTurnedAway(verified.options.inbox, [message], [processed]);
+  await countTurnedAway(verified.options.engine, [message], [processed]);
   if (answer !== undefined) return responseOf(answer);
-  const { answers } = verified.options.inbox;
+  const { answers } = verified.options.engine;
   switch (processed.outcome) {
     case "conflict":
       return reused();

@@ -1,5 +1,5 @@
 import { hasCode, isConnectionLost } from "../../errors.ts";
-import type { Inbox } from "../../inbox/inbox.ts";
+import type { RouteEngine } from "../../inbox/engine.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { Received } from "../../message/message.ts";
 
@@ -16,19 +16,17 @@ const hasLostConnection = ({ settle, error }: Processed): boolean =>
  * Stores webhooks that their sender may never repeat, and retries if the connection is lost. After a failover or a proxy's idle timeout,
  * a pool can hold several stale connections although the server accepts writes. A failure to connect is an outage, and is not retried.
  */
-export async function storeWebhooks<Data>(
-  inbox: Inbox<Data>,
+export async function storeWebhooks(
+  engine: RouteEngine,
   webhooks: readonly Received[],
-  source: string,
 ): Promise<readonly Processed[]> {
   const endAt = performance.now() + retryWithinMs;
-  const outcomes = [...(await inbox.accept(webhooks, { source }))];
+  const outcomes = [...(await engine.accept(webhooks))];
   for (let retries = 0; retries < mostRetries && performance.now() < endAt; retries++) {
     const failed = outcomes.flatMap((outcome, i) => (hasLostConnection(outcome) ? i : []));
     if (failed.length === 0) break;
     const again = failed.map((i) => webhooks[i]!);
-    for (const [i, outcome] of (await inbox.accept(again, { source })).entries())
-      outcomes[failed[i]!] = outcome;
+    for (const [i, outcome] of (await engine.accept(again)).entries()) outcomes[failed[i]!] = outcome;
   }
   return outcomes;
 }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasWaitedInVain } from "../../inbox/failure/classify-error.ts";
-import type { Inbox } from "../../inbox/inbox.ts";
+import type { RouteEngine } from "../../inbox/engine.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { Received } from "../../message/message.ts";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
@@ -21,15 +21,13 @@ const longestMs = 3_600_000;
  * can do that with `pg` and postgres.js, also under Drizzle, Kysely and Knex, but not behind a pooler or with an ORM that
  * opens the transaction.
  */
-export class StoreWhenFree<Data> {
-  readonly #inbox: Inbox<Data>;
-  readonly #source: string;
+export class StoreWhenFree {
+  readonly #engine: RouteEngine;
   /** Only the first webhook asks for a connection, and the others follow in order. */
   readonly #turn = new Permits(1);
 
-  constructor(inbox: Inbox<Data>, source: string) {
-    this.#inbox = inbox;
-    this.#source = source;
+  constructor(engine: RouteEngine) {
+    this.#engine = engine;
   }
 
   /** Whether to go on after this try to store a webhook. */
@@ -39,7 +37,7 @@ export class StoreWhenFree<Data> {
 
   /** Resolves with the outcome of the last try. */
   async store(one: Received, tried: Processed): Promise<Processed> {
-    const leave = this.#inbox.answers.inHand?.();
+    const leave = this.#engine.answers.inHand();
     const endAt = performance.now() + longestMs;
     const release = heldWebhooks.hold([one]);
     try {
@@ -64,6 +62,6 @@ export class StoreWhenFree<Data> {
   }
 
   async #try(one: Received): Promise<Processed> {
-    return (await storeWebhooks(this.#inbox, [one], this.#source))[0]!;
+    return (await storeWebhooks(this.#engine, [one]))[0]!;
   }
 }

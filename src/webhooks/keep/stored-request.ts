@@ -1,5 +1,4 @@
 import { PermanentError } from "../../errors.ts";
-import { storedName } from "../../inbox/routing/source-names.ts";
 import { ensureRequestState } from "../../inbox/stored-webhooks/request-state.ts";
 import type { Message, Received } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";
@@ -7,12 +6,8 @@ import { requestHeader, requestIn } from "../../message/stored-webhook.ts";
 import type { AnyRequest } from "../read/served-request.ts";
 
 /** Notes the request of webhooks, so that it is stored with any of them that has to wait. */
-export function noteRequest(
-  webhooks: readonly Received[],
-  request: AnyRequest,
-  { source, keepsOrder }: { readonly source: string; readonly keepsOrder: boolean },
-): void {
-  const webhook = { request, source: storedName(source), keepsOrder };
+export function noteRequest(webhooks: readonly Received[], request: AnyRequest, source: string): void {
+  const webhook = { request, source };
   for (const message of webhooks) ensureRequestState(message).webhook = webhook;
 }
 

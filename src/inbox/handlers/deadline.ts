@@ -1,24 +1,21 @@
-import { retryIn, type BatchHandler, type HandlerContext, type MessageHandler } from "../../inbox/handler.ts";
 import { isThenable } from "../../util/is-thenable.ts";
+import { retryIn, type Handler, type HandlerContext } from "../handler.ts";
 
 /**
- * Wraps a handler so that it gives up when `timeIsOver` aborts. Its transaction is then rolled back. Otherwise, Lambda would
+ * Wraps a handler so that it gives up when `deadline` aborts. Its transaction is then rolled back. Otherwise, Lambda would
  * freeze the process with the transaction open and its locks held.
  */
-export function withDeadline<Data>(
-  handler: MessageHandler<Data> | BatchHandler<Data>,
-  timeIsOver: AbortSignal,
-): MessageHandler<Data> | BatchHandler<Data> {
+export function withDeadline(handler: Handler, deadline: AbortSignal): Handler {
   const gaveUp = new Promise<unknown>((resolve) => {
-    timeIsOver.addEventListener("abort", () => resolve(retryIn(0)), { once: true });
+    deadline.addEventListener("abort", () => resolve(retryIn(0)), { once: true });
   });
   const run = <Subject>(
     work: (subject: Subject, context: HandlerContext) => unknown,
     subject: Subject,
     context: HandlerContext,
   ): unknown => {
-    if (timeIsOver.aborted) return retryIn(0);
-    const signal = AbortSignal.any([context.signal, timeIsOver]);
+    if (deadline.aborted) return retryIn(0);
+    const signal = AbortSignal.any([context.signal, deadline]);
     const value = work(subject, { ...context, signal });
     return isThenable(value) ? Promise.race([value, gaveUp]) : value;
   };
