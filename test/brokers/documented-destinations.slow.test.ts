@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 import test from "node:test";
-import { createOutbox } from "../../src/outbox/outbox.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { postgres } from "../../src/store/postgres.ts";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 import { inTransaction } from "../outbox/support.ts";
@@ -33,7 +33,7 @@ test("the destinations of docs/advanced/destinations.md send what was asked for 
   const nats = (await service(t, "nats"))!;
   const database = await exampleDatabase(t);
   const { pool, schema } = database;
-  const outbox = createOutbox({ store: postgres(pool, { schema }), producer: "shop" });
+  const outbox = testOutbox({ store: postgres(pool, { schema }), producer: "shop" });
   await inTransaction(pool, (client) =>
     outbox.sendAll(client, [
       { id: "mail/1", destination: "mails", json: { order: 1 } },
@@ -60,7 +60,7 @@ test("with those destinations, a scheduled call sends to RabbitMQ while NATS is 
   t.after(() => void down.close());
   const database = await exampleDatabase(t);
   const { pool, schema } = database;
-  const outbox = createOutbox({ store: postgres(pool, { schema }), producer: "shop" });
+  const outbox = testOutbox({ store: postgres(pool, { schema }), producer: "shop" });
   const effects = ["orders", "mails"].map((destination) => ({ id: "1", destination, json: {} }));
   await inTransaction(pool, (client) => outbox.sendAll(client, effects));
   const address = `127.0.0.1:${(down.address() as AddressInfo).port}`;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import { PermanentError } from "../../src/errors.ts";
-import { createOutbox } from "../../src/outbox/outbox.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { refused } from "../../src/relay.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { startRelay, until } from "../relay/support.ts";
@@ -30,7 +30,7 @@ test("text from producers, handlers, destinations and people cannot steer the te
     throw new PermanentError(`${hostile("error")}\nforged line`);
   });
   await inbox.accept({ ...message, id: hostile("later") });
-  const outbox = createOutbox({ store, producer: hostile("producer") });
+  const outbox = testOutbox({ store, producer: hostile("producer") });
   const effect = { key: message.key, type: message.type, headers: message.headers, payload: message.payload };
   const destination = hostile("destination");
   await startRelay(t, desk, {

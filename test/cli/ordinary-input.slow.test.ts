@@ -12,7 +12,7 @@ import type { Source } from "../../src/inbox/source.ts";
 import { json } from "../../src/message/formats/json.ts";
 import type { Message, MessageInput } from "../../src/message/message.ts";
 import { printedCommand } from "../../src/message/printed-command.ts";
-import { createOutbox } from "../../src/outbox/outbox.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { objects, testDesk, type TestDesk } from "./desk.ts";
 import { runHere } from "./in-process.ts";
 import type { RunResult } from "./run-inbox.ts";
@@ -281,7 +281,7 @@ test("identify and run name the limit of a document with too many messages", asy
 test("commands warn of an unknown destination, and a replay of an unknown consumer", async (t) => {
   const desk = await testDesk(t);
   await quarantine(desk);
-  const outbox = createOutbox({ store: desk.store, producer: "shop" });
+  const outbox = testOutbox({ store: desk.store, producer: "shop" });
   const client = await desk.pool.connect();
   await client.query("begin");
   await outbox.send(client, { id: "1", destination: "email", json: {} });

@@ -5,7 +5,7 @@ import { createServer, get } from "node:http";
 import type { AddressInfo } from "node:net";
 import { createInterface } from "node:readline";
 import test from "node:test";
-import { createOutbox } from "../../src/outbox/outbox.ts";
+import { testOutbox } from "../support/outbox.ts";
 import type { EffectInput } from "../../src/outbox/effect.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { inTransaction } from "../outbox/support.ts";
@@ -53,7 +53,7 @@ export const destinations = ({ store, pool }) => {
 
 const sendAll = (desk: TestDesk, effects: readonly EffectInput[]) =>
   inTransaction(desk.pool, (client) =>
-    createOutbox({ store: desk.store, producer: "orders" }).sendAll(client, effects),
+    testOutbox({ store: desk.store, producer: "orders" }).sendAll(client, effects),
   );
 
 const waiting = async (desk: TestDesk): Promise<number> =>

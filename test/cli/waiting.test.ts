@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import { createAdmin } from "../../src/operate/admin.ts";
-import { createOutbox } from "../../src/outbox/outbox.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { accept } from "../../src/store/queue/accept.ts";
 import { letTimePass } from "../doctor/time-passes.ts";
 import { putOffMessage } from "../../src/store/queue/put-off.ts";
@@ -31,7 +31,7 @@ test("waiting lists messages and effects in order, page by page, and --retry-now
 
   for (const id of ["m1", "m2"]) await putOff(store, id);
   await accept(store, name, 100, [storedMessage("m3")]);
-  const outbox = createOutbox({ store, producer: "orders" });
+  const outbox = testOutbox({ store, producer: "orders" });
   await inTransaction(pool, (client) => outbox.send(client, effect("e1", { delayMs: 3_600_000 })));
   const table = await inbox("waiting");
   assert.match(table.stdout, /scheduled.*m1.*no account m1/);
@@ -62,7 +62,7 @@ test("--retry-now ends an effect's delay only if that one effect is named, and i
   await putOff(store, "failed");
   await putOff(store, "deferred", "handler-deferred");
   const instalments = ["a", "b"].map((tenant) => effect("instalment", { tenant, delayMs: 3_600_000 }));
-  await inTransaction(pool, (tx) => createOutbox({ store, producer: "orders" }).sendAll(tx, instalments));
+  await inTransaction(pool, (tx) => testOutbox({ store, producer: "orders" }).sendAll(tx, instalments));
 
   const all = await inbox("waiting", "--retry-now", "--why", "the bank is back", "--by", "ann");
   assert.match(all.stderr, /^2 messages and effects will be processed now.\n2 keep the delay/);
@@ -93,7 +93,7 @@ test("--retry-now ends an effect's delay only if that one effect is named, and i
 test("cancel takes one effect back, says what it found, and is recorded", async (t) => {
   const { store, pool, inbox } = await testDesk(t);
   const admin = createAdmin({ store });
-  const outbox = createOutbox({ store, producer: "orders" });
+  const outbox = testOutbox({ store, producer: "orders" });
   await inTransaction(pool, (tx) => outbox.sendAll(tx, [effect("sent"), effect("in hand")]));
   await openDestination(store);
   await settleEffects(store, [verdict((await takeEffects(store))[0]!)]);
@@ -178,7 +178,7 @@ test("status has a line for each consumer and destination, and its exit code say
     ],
   );
   await put(store, "rejected");
-  const outbox = createOutbox({ store, producer: "orders" });
+  const outbox = testOutbox({ store, producer: "orders" });
   await inTransaction(pool, (client) => outbox.send(client, effect("e1")));
   await letTimePass(pool);
   const status = await inbox("status");
@@ -191,7 +191,7 @@ test("status has a line for each consumer and destination, and its exit code say
 test("--retry-now says so if the named effect still waits for an earlier one with its key", async (t) => {
   const { store, pool, inbox } = await testDesk(t);
   const instalments = ["first", "second"].map((id) => effect(id, { key: "invoice", delayMs: 3_600_000 }));
-  await inTransaction(pool, (tx) => createOutbox({ store, producer: "orders" }).sendAll(tx, instalments));
+  await inTransaction(pool, (tx) => testOutbox({ store, producer: "orders" }).sendAll(tx, instalments));
   const second = await inbox("waiting", "second", "--retry-now");
   assert.match(second.stderr, /second still waits for first, which has the same key/);
   assert.doesNotMatch(second.stderr, /processed now/);
@@ -201,7 +201,7 @@ test("--retry-now says so if the named effect still waits for an earlier one wit
 test("waiting says which rows wait for a pause", async (t) => {
   const { store, pool, inbox } = await testDesk(t);
   const effects = [effect("mail", { delayMs: 3_600_000 }), effect("text", { destination: "sms" })];
-  await inTransaction(pool, (tx) => createOutbox({ store, producer: "orders" }).sendAll(tx, effects));
+  await inTransaction(pool, (tx) => testOutbox({ store, producer: "orders" }).sendAll(tx, effects));
   await openDestination(store);
   await createAdmin({ store }).pause({ destination: "there" }, { by: "ann", why: "a bug" });
   assert.match(

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import pg from "pg";
 import { inboxConsole } from "../../src/console.ts";
 import { doctor } from "../../src/doctor/doctor.ts";
-import { createOutbox } from "../../src/index.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { postgres } from "../../src/store/postgres.ts";
 import { entryId, put, testStore } from "../operate/quarantine/support.ts";
 import { inTransaction } from "../outbox/support.ts";
@@ -61,7 +61,7 @@ test("the doctor's checks run once for all who look at the overview", async (t) 
 test("the page of decisions counts what a cancel and a retry before its time have done", async (t) => {
   const database = await testStore(t);
   const { store, pool, admin } = database;
-  const outbox = createOutbox({ store, producer: "billing" });
+  const outbox = testOutbox({ store, producer: "billing" });
   const reminders = ["1", "2"].map((id) => ({ destination: "email", id, json: {}, delayMs: 3_600_000 }));
   await inTransaction(pool, (tx) => outbox.sendAll(tx, reminders));
   const decider = { by: "ann", why: "a call" };

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox, createOutbox } from "../../src/index.ts";
+import { createInbox } from "../../src/index.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { mostIdsRead } from "../../src/store/explain/last-applied.ts";
 import { consumer, put, testStore } from "../operate/quarantine/support.ts";
 import { inTransaction } from "../outbox/support.ts";
@@ -12,7 +13,7 @@ const tenantsOn = (page: string): string[] =>
 test("a search lists each tenant that has the id, whether it waits, was applied or is in quarantine", async (t) => {
   const database = await testStore(t);
   const { store, pool, admin } = database;
-  const outbox = createOutbox({ store, producer: "shop" });
+  const outbox = testOutbox({ store, producer: "shop" });
   await inTransaction(pool, async (client) => {
     for (const tenant of ["north", "south"])
       await outbox.send(client, { destination: "mail", tenant, id: "r/17", json: {}, delayMs: 86_400_000 });

@@ -1,7 +1,7 @@
 import type pg from "pg";
 import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import type { MessageHandler } from "../../src/inbox/handler.ts";
-import { createOutbox } from "../../src/outbox/outbox.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { errorShape } from "../../src/store/error-shape.ts";
 import { entryId, put, type TestStore } from "../operate/quarantine/support.ts";
 import { keepLog } from "../support/log.ts";
@@ -139,7 +139,7 @@ export async function badNight({ store, pool, admin }: TestStore): Promise<void>
   await inbox.work(handle, { untilDrained: true }).finished;
   await routes(pool);
   const client = await pool.connect();
-  const outbox = createOutbox({ store, producer: "orders" });
+  const outbox = testOutbox({ store, producer: "orders" });
   await client.query("begin");
   for (let i = 0; i < 18; i++)
     await outbox.send(client, {

@@ -6,7 +6,8 @@ import * as v from "valibot";
 import { z } from "zod";
 import { openPartsOf } from "../../src/consumer/define-consumer.ts";
 import { EntryRoutes } from "../../src/consumer/entry-route.ts";
-import { createOutbox, defineConsumer, sent, type MessageHandler } from "../../src/index.ts";
+import { defineConsumer, sent, type MessageHandler } from "../../src/index.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { repairOf } from "../../src/operate/repair-message.ts";
 import type { Effect } from "../../src/relay.ts";
 import { message, shop } from "./support.ts";
@@ -166,7 +167,7 @@ test("a body that was stored without a look at its schema may have a text for a 
   const { release, open, got, store, pool } = await releases(t, {});
   const client = await pool.connect();
   await client.query("begin");
-  await createOutbox({ store, producer: "shop" }).sendAll(client, [
+  await testOutbox({ store, producer: "shop" }).sendAll(client, [
     { destination: "bank", id: "fits", json: { due, cents: 5 } },
     { destination: "bank", id: "old", json: { due, amount: 5 } },
   ]);

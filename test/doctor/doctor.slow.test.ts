@@ -4,7 +4,6 @@ import { test, type TestContext } from "node:test";
 import pg from "pg";
 import {
   createInbox,
-  createOutbox,
   defineConsumer,
   doctor,
   migrate,
@@ -13,6 +12,7 @@ import {
   type Finding,
   type FindingCode,
 } from "../../src/index.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { checks } from "../../src/doctor/all-checks.ts";
 import { reportRoutes } from "../../src/store/queue/route-names.ts";
 import { addToTallies } from "../../src/store/route-tally.ts";
@@ -59,7 +59,7 @@ const message = (id: string) => ({ producer: "shop", id, payload: "{}" });
 async function requestEffect({ store, pool }: Pick<Given, "store" | "pool">): Promise<void> {
   const client = await pool.connect();
   await client.query("begin");
-  await createOutbox({ store, producer: "orders" }).send(client, {
+  await testOutbox({ store, producer: "orders" }).send(client, {
     destination: "email",
     id: "1",
     payload: "x",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createOutbox } from "../../src/index.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { again } from "../../src/relay/answer.ts";
 import { runOf } from "../inbox/memory-run.ts";
 import { message, testInbox } from "../inbox/support.ts";
@@ -14,7 +14,7 @@ test("the health of a run and of a relay names what is stuck, and both keep work
   const { inbox, store, pool } = await testInbox(t, { retry: { delayMs: hourMs, maxDelayMs: hourMs } });
   const client = await pool.connect();
   await client.query("begin");
-  await createOutbox({ store, producer: "orders" }).send(client, effect("charge"));
+  await testOutbox({ store, producer: "orders" }).send(client, effect("charge"));
   await client.query("commit");
   client.release();
   const run = runOf(t, inbox, () => Promise.reject(new Error("no rates")));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox, createOutbox, defineConsumer, doctor, postgres, quarantine } from "../../src/index.ts";
+import { createInbox, defineConsumer, doctor, postgres, quarantine } from "../../src/index.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { again, refused, sent } from "../../src/relay/answer.ts";
 import { doneCount, leftCount } from "../../src/store/quarantine/decision.ts";
 import { queueStatus } from "../../src/store/queue/queue-status.ts";
@@ -116,7 +117,7 @@ test("the doctor's advice ends a backoff whose cause is gone", async (t) => {
   const failing = async () =>
     (await doctor(store, { stuckAfterMs: 0 })).find(({ code }) => code === "keeps-failing");
   await startRelay(t, { store }, { there: { deliver, retry } });
-  await inTransaction(pool, (tx) => createOutbox({ store, producer: "shop" }).send(tx, effect("mail")));
+  await inTransaction(pool, (tx) => testOutbox({ store, producer: "shop" }).send(tx, effect("mail")));
   const { fix, commands } = (await until(failing))!;
   assert.match(fix, /add --retry-now to inbox waiting/);
   isBroken = false;

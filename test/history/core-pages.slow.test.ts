@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test } from "node:test";
 import { importModule } from "../../src/cli/loader/import-module.ts";
-import { createOutbox, type Consumer } from "../../src/index.ts";
+import type { Consumer } from "../../src/index.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { signedRequests } from "../../src/testing/signed-request.ts";
 import { runHere } from "../cli/in-process.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -74,7 +75,7 @@ test("the commands of the core pages pause, cancel, find, correct, apply and era
     (await pool.query<{ balance: number }>("select balance::int from account")).rows[0]!.balance;
 
   await run("pause");
-  const outbox = createOutbox({ store: await before.store(), producer: "billing" });
+  const outbox = testOutbox({ store: await before.store(), producer: "billing" });
   const client = await pool.connect();
   try {
     await client.query("begin");

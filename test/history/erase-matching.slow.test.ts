@@ -14,7 +14,8 @@ import {
   type MessageHandler,
   type PayloadKeys,
 } from "../../src/index.ts";
-import { createRelay, refused } from "../../src/relay.ts";
+import { refused } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { runHere } from "../cli/in-process.ts";
 import { message, shop } from "../consumer/support.ts";
 import { until } from "../support/wait.ts";

@@ -4,28 +4,23 @@ import { keepLog } from "../support/log.ts";
 import { pendingView } from "../support/pending-view.ts";
 import { inboxDatabase, type TestDatabase, type TestPoolOptions } from "../support/postgres.ts";
 import { postgres } from "../../src/store/postgres.ts";
-import { createInboxWith, type Inbox } from "../../src/compat/inference/create-inbox.ts";
-import { limits as usualLimits, type Limits } from "../../src/inbox/limits.ts";
-import type { InboxOptions } from "../../src/inbox/options.ts";
+import { TestRoute, type TestRouteOptions } from "../support/route.ts";
 import type { MessageInput } from "../../src/message/message.ts";
 import type { MessageHandler } from "../../src/inbox/handler.ts";
 import type { Store } from "../../src/store/store.ts";
 
 export { gate } from "../support/wait.ts";
 
-export interface TestInboxOptions extends Partial<InboxOptions> {
-  /** In place of the usual limits, such as shorter times. */
-  readonly limits?: Partial<Limits>;
-}
+export type TestInboxOptions = Partial<TestRouteOptions>;
 
 export interface TestInbox extends TestDatabase {
   readonly store: Store;
-  readonly inbox: Inbox;
-  /** Another inbox over the same tables. */
-  readonly inboxWith: (options: TestInboxOptions) => Inbox;
+  readonly inbox: TestRoute;
+  /** The route as another process has it, over the same tables. */
+  readonly inboxWith: (options: TestInboxOptions) => TestRoute;
   /** How often each message took effect, by id. */
   readonly effects: () => Promise<Record<string, number>>;
-  /** What these inboxes have logged. */
+  /** What these routes have logged. */
   readonly logged: readonly string[];
   readonly quarantined: () => Promise<
     { code: string; message_id: string | null; attempts: number; payload: Buffer | null }[]
@@ -35,7 +30,7 @@ export interface TestInbox extends TestDatabase {
 /** A busy machine must not change how many messages share a transaction. */
 export const usualOptions = { consumer: "accounting", retry: { delayMs: 10 }, maxTransactionMs: 60_000 };
 
-/** An inbox over tables of the test's own, and a table `effect` for handlers to write into. */
+/** A route over tables of the test's own, and a table `effect` for handlers to write into. */
 export async function testInbox(
   t: Scope,
   { limits, ...options }: TestInboxOptions = {},
@@ -50,11 +45,15 @@ export async function testInbox(
   await pool.query("create table account (id int primary key, balance bigint not null default 0)");
   const store = postgres(pool, { schema });
   const { logger, logged } = keepLog();
-  const inboxWith = ({ limits: own, ...more }: TestInboxOptions): Inbox =>
-    createInboxWith(
-      { ...usualLimits, jitter: 0, ...limits, ...own },
-      { ...usualOptions, store, logger, ...options, ...more },
-    );
+  const inboxWith = ({ limits: own, ...more }: TestInboxOptions): TestRoute =>
+    new TestRoute({
+      ...usualOptions,
+      store,
+      logger,
+      ...options,
+      ...more,
+      limits: { jitter: 0, ...limits, ...own },
+    });
   return {
     ...database,
     logged,

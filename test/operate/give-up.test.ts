@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import {
   createAdmin,
-  createOutbox,
   defineConsumer,
   retryIn,
   type ConsumerDefinition,
   type MessageHandler,
 } from "../../src/index.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { doneCount, leftCount } from "../../src/store/quarantine/decision.ts";
 import { objects } from "../cli/desk.ts";
 import { runHere } from "../cli/in-process.ts";
@@ -56,7 +56,7 @@ test("giveUp takes only failed messages, and their keys wait for a decision", as
   for (const key of ["failed", "timeout", "limited"]) await accept(`after ${key}`, key);
   await work();
   await accept("untried");
-  await inTransaction(pool, (tx) => createOutbox({ store, producer: "shop" }).send(tx, effect("mail")));
+  await inTransaction(pool, (tx) => testOutbox({ store, producer: "shop" }).send(tx, effect("mail")));
   await admin.listWaiting({});
   await pool.query(
     "update inbox.waiting set last_code = 'destination-failed', last_failed_at = now() where queue like '>%'",

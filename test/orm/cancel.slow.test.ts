@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ignore } from "../../src/errors.ts";
-import { createOutbox } from "../../src/index.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { requestedEffects } from "../../src/testing/requested-effects.ts";
 import { message } from "../inbox/support.ts";
 import { nested } from "./nested.ts";
@@ -13,7 +13,7 @@ const mail = (id: string, payload = "first") => ({ destination: "mail", id, payl
 for (const name of subjectNames) {
   test(`with ${name}, effects are cancelled and replaced in a handler and in the application's transaction`, async (t) => {
     const { inbox, add, transaction, store } = await testOrm(t, name);
-    const own = createOutbox({ store, producer: "accounting" });
+    const own = testOutbox({ store, producer: "accounting" });
     await transaction((db) =>
       own.sendAll(
         db,

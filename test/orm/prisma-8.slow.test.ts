@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import pg from "pg";
 import { codeOf, ignore } from "../../src/errors.ts";
-import { createAdmin, createOutbox, defineConsumer, postgres } from "../../src/index.ts";
+import { createAdmin, defineConsumer, postgres } from "../../src/index.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { ormFrom } from "../../src/orm/orm.ts";
 import { recordPause } from "../../src/store/queue/pauses.ts";
 import { storeWith } from "../../src/store/transaction/orm-transaction.ts";
@@ -131,7 +132,7 @@ test("Prisma 8: a write of several statements works through db, and is refused t
 test("a transaction of a Prisma 8 client that no inbox knows takes effects and messages, and sees a pause", async (t) => {
   const { pool, schema, store, inboxWith } = await testOrm(t, "Prisma 8");
   const prisma = await prisma8Client(schema, { pg: pool });
-  const outbox = createOutbox({ store, producer: "shop" });
+  const outbox = testOutbox({ store, producer: "shop" });
   const deliver = (): Promise<unknown> =>
     prisma.transaction(async (tx) => [
       (await outbox.send(tx, { destination: "mail", id: "1", payload: "hello" })).fresh,

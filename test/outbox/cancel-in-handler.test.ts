@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
-import { batch, createInbox, postgres, type HandlerContext, type MessageHandler } from "../../src/index.ts";
+import { createInbox, postgres, type HandlerContext, type MessageHandler } from "../../src/index.ts";
+import { batch } from "../support/route.ts";
 import { requestedEffects } from "../../src/testing/requested-effects.ts";
 import { message, testInbox } from "../inbox/support.ts";
 import { payments, testReplay } from "../operate/replay/support.ts";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { collectEffects, type HandlerOutbox } from "../../src/inbox/handlers/handler-outbox.ts";
-import { batch, type Handler, type MessageHandler } from "../../src/inbox/handler.ts";
+import type { Handler, MessageHandler } from "../../src/inbox/handler.ts";
+import { batch } from "../support/route.ts";
 import { identityDigest } from "../../src/message/identity.ts";
 import { sql } from "../../src/store/statement.ts";
 import { message, recordEffect, testInbox } from "../inbox/support.ts";

@@ -1,13 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  batch,
-  createOutbox,
-  effectIdOf,
-  effectResults,
-  type HandlerContext,
-  type Inbox,
-} from "../../src/index.ts";
+import { effectIdOf, effectResults, type HandlerContext, type Inbox } from "../../src/index.ts";
+import { testOutbox } from "../support/outbox.ts";
+import { batch } from "../support/route.ts";
 import { declared } from "../../src/options/rules.ts";
 import type { Store } from "../../src/store/store.ts";
 import { requestedEffects } from "../../src/testing/requested-effects.ts";
@@ -144,7 +139,7 @@ test("a declared version does not send again what an earlier version has request
 test("the log says if an unknown effect exists under another tenant or producer", async (t) => {
   const { inbox, store, pool, logged } = await testInbox(t);
   const own = keepLog();
-  const outbox = createOutbox({ store, producer: "api", logger: own.logger });
+  const outbox = testOutbox({ store, producer: "api", logger: own.logger });
   await handle(inbox, "a", (outbox) => outbox.send({ ...mail("r"), tenant: "a" }));
   assert.equal(await inTransaction(pool, (tx) => outbox.cancel(tx, mail("never requested"))), "unknown");
   assert.equal(own.logged.length, 0);

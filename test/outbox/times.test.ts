@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createAdmin, createOutbox, retryIn, type MessageHandler } from "../../src/index.ts";
+import { createAdmin, retryIn, type MessageHandler } from "../../src/index.ts";
+import { testOutbox } from "../support/outbox.ts";
 import { declared } from "../../src/options/rules.ts";
 import { again } from "../../src/relay/answer.ts";
 import { message, testInbox, type TestInboxOptions } from "../inbox/support.ts";
@@ -62,7 +63,7 @@ test("an effect that expires before it is due is refused in a declared consumer,
   for (const id of ["1", "2"]) assert.equal((await inbox.process(message(id), send)).outcome, "applied");
   const own = keepLog();
   await inTransaction(pool, (tx) =>
-    createOutbox({ store, producer: "api", logger: own.logger }).send(tx, never),
+    testOutbox({ store, producer: "api", logger: own.logger }).send(tx, never),
   );
   for (const lines of [logged, own.logged])
     assert.equal(lines.filter((line) => /never sent.*times\.test\.ts:\d+/.test(line)).length, 1);

@@ -1,6 +1,7 @@
 // A relay process whose function kills it, for test/relay/crash-loop.slow.test.ts.
 import pg from "pg";
-import { createRelay, sent, type Effect } from "../../src/relay.ts";
+import { sent, type Effect } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { postgres } from "../../src/store/postgres.ts";
 
 const plan = JSON.parse(process.argv[2]!) as { url: string; schema: string };

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import pg from "pg";
-import { createOutbox } from "../../src/outbox/outbox.ts";
-import { createRelay } from "../../src/relay.ts";
+import { testOutbox } from "../support/outbox.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { migrate } from "../../src/store/schema/install.ts";
 import { postgres } from "../../src/store/postgres.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -24,7 +24,7 @@ test("the database is killed under a relay: it goes on by itself, loses nothing,
   onTestEnd(t, () => pool.end());
   await migrate(pool);
   const store = postgres(pool);
-  const outbox = createOutbox({ store, producer: "orders" });
+  const outbox = testOutbox({ store, producer: "orders" });
   const arrived: string[] = [];
   let hold: Promise<void> | undefined;
   const relay = createRelay({

@@ -2,7 +2,7 @@
 import pg from "pg";
 import { httpDestination } from "../../src/brokers/http/destination.ts";
 import { inboxDestination } from "../../src/relay/inbox-destination.ts";
-import { createRelay } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { postgres } from "../../src/store/postgres.ts";
 import { subscribe } from "../../src/observe/events.ts";
 import type { RelayPlan, RelayPoint } from "./relay-plan.ts";

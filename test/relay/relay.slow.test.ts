@@ -5,7 +5,7 @@ import { PermanentError, type InboxError } from "../../src/errors.ts";
 import { again, refused, sent, type Answer } from "../../src/relay/answer.ts";
 import { effectOf, type Effect } from "../../src/relay/effect.ts";
 import { createAdmin } from "../../src/operate/admin.ts";
-import { createRelay } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import type { Store } from "../../src/store/store.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createAdmin } from "../../src/operate/admin.ts";
 import { declared } from "../../src/options/rules.ts";
-import { createRelay } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { again, isDoubtful, kindOf, sent } from "../../src/relay/answer.ts";
 import { createLog } from "../../src/observe/log.ts";
 import type { Destination } from "../../src/relay/destination.ts";

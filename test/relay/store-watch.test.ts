@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createRelay } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { message, testInbox } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createInbox } from "../../src/index.ts";
-import { again, createRelay, refused, sent, type Destination } from "../../src/relay.ts";
+import { again, refused, sent, type Destination } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { keepLog } from "../support/log.ts";
 import { effect, until } from "./support.ts";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { createAdmin, createInbox, postgres, retryIn, runDue, type MessageHandler } from "../../src/index.ts";
-import { again, createRelay } from "../../src/relay.ts";
+import { again } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { addTenant, lockTenant, payment, tenantDatabase } from "../inbox/many-schemas/support.ts";
 import type { Scope } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";

@@ -4,7 +4,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { httpReceiver } from "../../src/http.ts";
 import {
   createAdmin,
-  createOutbox,
   doctor,
   formats,
   postgres,
@@ -14,7 +13,9 @@ import {
   type MessageHandler,
   type RunDueOptions,
 } from "../../src/index.ts";
-import { again, createRelay, sent, type RelayOptions } from "../../src/relay.ts";
+import { testOutbox } from "../support/outbox.ts";
+import { again, sent, type RelayOptions } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { consumerStates } from "../../src/store/consumer-states.ts";
 import { queueStatus } from "../../src/store/queue/queue-status.ts";
 import { message, recordEffect, testInbox, type TestInbox } from "../inbox/support.ts";
@@ -206,7 +207,7 @@ test("a call returns during a pause, and nothing is due then", async (t) => {
 
 test("a call returns although a destination asks for a pause or cannot be opened, and serves the others", async (t) => {
   const db = await testInbox(t);
-  const outbox = createOutbox({ store: db.store, producer: "shop" });
+  const outbox = testOutbox({ store: db.store, producer: "shop" });
   const client = await db.pool.connect();
   await client.query("begin");
   for (const destination of ["limited", "closed", "fine"])

@@ -11,7 +11,7 @@ import {
   type Source,
   type Stuck,
 } from "../../src/index.ts";
-import { createRelay } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { Entrance } from "../../src/service/entrance.ts";
 import { serviceHealth } from "../../src/service/service-health.ts";
 import { startService, type ServiceOptions } from "../../src/service/service.ts";

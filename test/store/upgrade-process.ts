@@ -11,7 +11,7 @@ import {
   receiveMessage,
   type InboxError,
 } from "../../src/index.ts";
-import { createRelay } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { ping } from "../../src/store/ping.ts";
 import type { Body } from "./upgrade-load/messages.ts";
 

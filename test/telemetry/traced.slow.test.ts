@@ -8,8 +8,11 @@ import {
   type ReadableSpan,
 } from "@opentelemetry/sdk-trace-node";
 import { sqsLambda } from "../../src/sqs.ts";
-import { batch, createMessage, createOutbox, PermanentError, type Message } from "../../src/index.ts";
-import { createRelay, sent, type Effect } from "../../src/relay.ts";
+import { createMessage, PermanentError, type Message } from "../../src/index.ts";
+import { testOutbox } from "../support/outbox.ts";
+import { batch } from "../support/route.ts";
+import { sent, type Effect } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { traced, tracedDestination, traceHeaders } from "../../src/opentelemetry.ts";
 import { message, testInbox } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -54,7 +57,7 @@ test("one trace leads from the producer through its outbox, the relay and the ha
   });
   onTestEnd(t, () => relay.stop());
   await relay.start();
-  const outbox = createOutbox({ store, producer: "shop", headers: traceHeaders });
+  const outbox = testOutbox({ store, producer: "shop", headers: traceHeaders });
   await trace.getTracer("shop").startActiveSpan("order", async (span) => {
     const client = await pool.connect();
     await client.query("begin");

@@ -3,13 +3,14 @@ import type { TestContext } from "node:test";
 import {
   createAdmin,
   createMessage,
-  createOutbox,
   PermanentError,
   subscribe,
   type Events,
   type MessageHandler,
 } from "../../src/index.ts";
-import { createRelay, refused } from "../../src/relay.ts";
+import { testOutbox } from "../support/outbox.ts";
+import { refused } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { message, type TestInbox } from "../inbox/support.ts";
 import { listSource } from "../inbox/waiting/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -48,7 +49,7 @@ export async function useEverything(
   const [entry] = await admin.listQuarantine({ consumer: "accounting" });
   await admin.decide("discard", entry!.id, decider);
 
-  const outbox = createOutbox({ store, producer: "shop" });
+  const outbox = testOutbox({ store, producer: "shop" });
   const client = await pool.connect();
   await client.query("begin");
   const effects = [{ id: "good" }, { id: "bad" }, { id: "tomorrow", delayMs: 86_400_000 }];

@@ -12,7 +12,8 @@ import {
   type InboxOptions,
   type MessageHandler,
 } from "../../src/index.ts";
-import { again, createRelay, sent, type DeliverFunction, type Relay } from "../../src/relay.ts";
+import { again, sent, type DeliverFunction, type Relay } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { createTestKit, type TestWebhook } from "../../src/testing.ts";
 import { keepLog } from "../support/log.ts";
 import { testUrl } from "../support/postgres.ts";

@@ -1,10 +1,12 @@
 import { createHmac } from "node:crypto";
 import { createServer, request, type IncomingHttpHeaders, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { HttpReceiverOptions } from "../../src/webhooks/http-options.ts";
-import type { HttpReceiver } from "../../src/http.ts";
+import type { Webhook } from "../../src/index.ts";
+import type { HttpReceiver, RequestHandler } from "../../src/http.ts";
 import { toNodeListener } from "../../src/http.ts";
-import { createHttpReceiver } from "../../src/webhooks/receiver.ts";
+import type { Handler } from "../../src/inbox/handler.ts";
+import type { ReceiverOptions } from "../../src/webhooks/http-options.ts";
+import { tuning } from "../../src/util/tuning.ts";
 import { testInbox, type TestInbox } from "../inbox/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 
@@ -28,20 +30,23 @@ export interface Sent {
 }
 
 /** Writes one row for each message it is given. */
-export const record: HttpReceiverOptions["handler"] = async ({ id }, { tx }) => {
+export const record: RequestHandler = async ({ id }, { tx }) => {
   await tx.query("insert into applied (message_id) values ($1)", [id]);
 };
 
-export type CaseOptions = Omit<HttpReceiverOptions, "inbox" | "handler"> &
-  Partial<Pick<HttpReceiverOptions, "handler">> & {
-    /** Milliseconds since 1970. */
-    readonly now?: () => number;
-  };
+export interface CaseOptions extends Webhook {
+  /** The route's format. */
+  readonly identity: ReceiverOptions["identity"];
+  readonly handler?: RequestHandler;
+  /** Milliseconds since 1970. */
+  readonly now?: () => number;
+}
 
-/** An inbox behind a receiver on its own server. */
-export async function httpCase(t: Scope, { now = Date.now, ...options }: CaseOptions): Promise<HttpCase> {
-  const test = await testInbox(t);
-  const receiver = createHttpReceiver({ handler: record, inbox: test.inbox, ...options }, now);
+/** A route with a webhook on its own server. */
+export async function httpCase(t: Scope, options: CaseOptions): Promise<HttpCase> {
+  const { now = Date.now, identity: format, handler = record, ...webhook } = options;
+  const test = await testInbox(t, { format, webhook: { ...webhook, ...{ [tuning]: { now } } } });
+  const receiver = test.inbox.open(handler as Handler).receiver();
   const port = await listen(t, createServer(toNodeListener(receiver)));
   return { ...test, receiver, port, send: (sent) => send(port, sent) };
 }

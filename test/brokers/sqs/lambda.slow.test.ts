@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { batch, formats, PermanentError, type InboxError, type MessageHandler } from "../../../src/index.ts";
+import { formats, PermanentError, type InboxError, type MessageHandler } from "../../../src/index.ts";
+import { batch } from "../../support/route.ts";
 import { createSqsLambda } from "../../../src/brokers/sqs/lambda.ts";
 import { sqsLambda, type SqsEvent, type SqsRecord } from "../../../src/sqs.ts";
 import { gate, recordEffect, testInbox, type TestInbox } from "../../inbox/support.ts";

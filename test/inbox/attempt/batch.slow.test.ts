@@ -4,7 +4,6 @@ import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import fc from "fast-check";
 import {
-  batch,
   PermanentError,
   postgres,
   sql,
@@ -13,6 +12,7 @@ import {
   type MessageHandler,
   type Processed,
 } from "../../../src/index.ts";
+import { batch } from "../../support/route.ts";
 import { bundle } from "../../../scripts/bundle.ts";
 import type * as Package from "../../../src/index.ts";
 import { testPool } from "../../support/postgres.ts";

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import postgresJs from "postgres";
 import { createInbox, postgres } from "../../../src/index.ts";
-import { createRelay } from "../../../src/relay.ts";
+import { createRelay } from "../../../src/relay/create-relay.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { copiedDatabase } from "../../support/copied-database.ts";
 import { keepLog } from "../../support/log.ts";

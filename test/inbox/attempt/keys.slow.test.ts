@@ -4,7 +4,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { httpReceiver } from "../../../src/http.ts";
 import { sqsLambda } from "../../../src/sqs.ts";
 import {
-  batch,
   formats,
   idempotent,
   postgres,
@@ -14,6 +13,7 @@ import {
   type MessageHandler,
   type Processed,
 } from "../../../src/index.ts";
+import { batch } from "../../support/route.ts";
 import { testPool } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
 import { runOf } from "../memory-run.ts";

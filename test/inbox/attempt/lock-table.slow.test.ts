@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PrismaPg } from "@prisma/adapter-pg";
-import { batch, postgres, sql } from "../../../src/index.ts";
+import { postgres, sql } from "../../../src/index.ts";
+import { batch } from "../../support/route.ts";
 import { prisma8Client } from "../../orm/prisma-8-client.ts";
 import { prismaClient } from "../../orm/prisma-client.ts";
 import { postgresJsClient } from "../../store/drivers/subject.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test, { describe, type TestContext } from "node:test";
 import type pg from "pg";
 import { createInbox, postgres, sql, type MessageHandler } from "../../../src/index.ts";
-import { createRelay } from "../../../src/relay.ts";
+import { createRelay } from "../../../src/relay/create-relay.ts";
 import { addTenant, memoryBroker, payment, tenantDatabase } from "../many-schemas/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";

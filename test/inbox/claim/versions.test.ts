@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import test from "node:test";
 import {
-  batch,
   type InboxError,
   quarantine,
   sql,
@@ -13,6 +12,7 @@ import {
   type MessageHandler,
   type MessageInput,
 } from "../../../src/index.ts";
+import { batch } from "../../support/route.ts";
 import { explain } from "../../../src/operate/explain.ts";
 import { retireSource } from "../../../src/store/sources/retire-source.ts";
 import { until } from "../../support/wait.ts";

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { batch, PermanentError } from "../../../src/index.ts";
+import { PermanentError } from "../../../src/index.ts";
+import { batch } from "../../support/route.ts";
 import { kindOf } from "../../../src/relay/answer.ts";
 import { answerOfError } from "../../../src/relay/failure.ts";
 import { runOf } from "../memory-run.ts";

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
 import { httpReceiver } from "transactional-inbox/http";
-import { batch, byType, createAdmin, createInbox, createMessage, formats, sql } from "../../../src/index.ts";
+import { byType, createAdmin, createInbox, createMessage, formats, sql } from "../../../src/index.ts";
+import { batch } from "../../support/route.ts";
 import { entryId } from "../../operate/quarantine/support.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 

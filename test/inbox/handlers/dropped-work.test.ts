@@ -4,7 +4,6 @@ import { setImmediate } from "node:timers/promises";
 import { format } from "node:util";
 import { runInNewContext } from "node:vm";
 import {
-  batch,
   byType,
   PermanentError,
   quarantine,
@@ -15,6 +14,7 @@ import {
   type InboxError,
   type MessageHandler,
 } from "../../../src/index.ts";
+import { batch } from "../../support/route.ts";
 import { declared } from "../../../src/options/rules.ts";
 import { inTransaction } from "../../outbox/support.ts";
 import { gate, message, testInbox, type TestInboxOptions } from "../support.ts";

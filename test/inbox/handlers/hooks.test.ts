@@ -3,7 +3,6 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { test } from "node:test";
 import { codeOf, ignore } from "../../../src/errors.ts";
 import {
-  batch,
   postgres,
   quarantine,
   retryIn,
@@ -12,6 +11,7 @@ import {
   type HandlerContext,
   type MessageHandler,
 } from "../../../src/index.ts";
+import { batch } from "../../support/route.ts";
 import { traced } from "../../../src/telemetry/traced.ts";
 import { faultProxy } from "../../support/fault-proxy.ts";
 import { testPool } from "../../support/postgres.ts";

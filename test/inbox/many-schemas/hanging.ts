@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type pg from "pg";
 import { createInbox, postgres } from "../../../src/index.ts";
-import { createRelay } from "../../../src/relay.ts";
+import { createRelay } from "../../../src/relay/create-relay.ts";
 import { query } from "../../../src/store/connection.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";

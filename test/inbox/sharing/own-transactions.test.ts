@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { batch, sql, type MessageHandler } from "../../../src/index.ts";
+import { sql, type MessageHandler } from "../../../src/index.ts";
+import { batch } from "../../support/route.ts";
 import { until } from "../../support/wait.ts";
 import { runOf } from "../memory-run.ts";
 import { gate, listen, message, recordEffect, testInbox, type TestInbox } from "../support.ts";

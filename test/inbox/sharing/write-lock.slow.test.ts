@@ -1,7 +1,8 @@
 // After a conflict, shared transactions of plain statements wait for each other on the server.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { batch, sql, type Handler, type Message } from "../../../src/index.ts";
+import { sql, type Handler, type Message } from "../../../src/index.ts";
+import { batch } from "../../support/route.ts";
 import type { LaneTransaction } from "../../../src/store/transaction/lane-transaction.ts";
 import { until } from "../../support/wait.ts";
 import { message, testInbox, type TestInbox } from "../support.ts";

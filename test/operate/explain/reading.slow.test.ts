@@ -4,7 +4,6 @@ import { explanationLines } from "../../../src/cli/output/explanation-lines.ts";
 import {
   createAdmin,
   createInbox,
-  createOutbox,
   defineConsumer,
   idempotent,
   postgres,
@@ -12,6 +11,7 @@ import {
   sent,
   type MessageHandler,
 } from "../../../src/index.ts";
+import { testOutbox } from "../../support/outbox.ts";
 import { findStored } from "../../../src/operate/find-stored.ts";
 import { createRedaction } from "../../../src/operate/redact.ts";
 import { errorShape } from "../../../src/store/error-shape.ts";
@@ -112,7 +112,7 @@ test("an effect leads to its message by the history or by its transaction, and o
   await consumer.route("states").process(order("s"));
   await send("n", { type: "named" });
   await inTransaction(pool, (tx) =>
-    createOutbox({ store, producer: "app" }).send(tx, { destination: "email", id: "alone", json: 7 }),
+    testOutbox({ store, producer: "app" }).send(tx, { destination: "email", id: "alone", json: 7 }),
   );
   const causes = async (id: string) =>
     (await reading.explain({ id }))[0]!.causedBy?.map((one) => `${one.requestedBy} ${one.id}`);
@@ -163,7 +163,7 @@ test("whatever waits for a pause names it, and nothing else does", async (t) => 
   await keep("later");
   await admin.decide("retry", "1", ann);
   await inTransaction(pool, (tx) =>
-    createOutbox({ store, producer: "app" }).send(tx, {
+    testOutbox({ store, producer: "app" }).send(tx, {
       destination: "email",
       id: "soon",
       json: 7,

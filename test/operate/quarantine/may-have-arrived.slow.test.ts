@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createOutbox } from "../../../src/index.ts";
+import { testOutbox } from "../../support/outbox.ts";
 import { again, refused } from "../../../src/relay.ts";
 import { testDesk } from "../../cli/desk.ts";
 import { desk } from "../../console/desk.ts";
@@ -22,7 +22,7 @@ test("an effect that may have arrived is repaired only after someone says that i
       },
     },
   });
-  const outbox = createOutbox({ store, producer: "orders" });
+  const outbox = testOutbox({ store, producer: "orders" });
   const entries = new Map<string, string>();
   for (const id of ["proven", "library", "command", "old command", "console"]) {
     await inTransaction(pool, (tx) => outbox.send(tx, effect(id, { payload: "900" })));

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import test from "node:test";
 import { codeOf } from "../../../src/errors.ts";
-import { createOutbox, type HandlerContext, type MessageHandler } from "../../../src/index.ts";
+import type { HandlerContext, MessageHandler } from "../../../src/index.ts";
+import { testOutbox } from "../../support/outbox.ts";
 import { effects, messageOf, payments, testReplay } from "./support.ts";
 
 const rebuild = { kind: "rebuild", of: "accounting", consumer: "view" } as const;
@@ -10,7 +11,7 @@ const rebuild = { kind: "rebuild", of: "accounting", consumer: "view" } as const
 test("a policy holds for the context of around, and for an outbox of the application", async (t) => {
   const { lines, replay, pool, store } = await testReplay(t);
   const current = new AsyncLocalStorage<HandlerContext>();
-  const own = createOutbox({ store, producer: "shop" });
+  const own = testOutbox({ store, producer: "shop" });
   let callbacks = 0;
   const { counts } = await replay({
     policy: { ...rebuild, effects: "drop" },
@@ -27,7 +28,7 @@ test("a policy holds for the context of around, and for an outbox of the applica
 
 test("an effect of the application's outbox is refused, even if the handler catches that", async (t) => {
   const { lines, replay, pool, store, column } = await testReplay(t);
-  const own = createOutbox({ store, producer: "shop" });
+  const own = testOutbox({ store, producer: "shop" });
   const { finished } = replay({
     policy: rebuild,
     source: lines("log.ndjson", payments(1)),
@@ -42,7 +43,7 @@ test("an effect of the application's outbox is refused, even if the handler catc
 
 test("other transactions of the process store their effects during a replay", async (t) => {
   const { lines, replay, pool, store } = await testReplay(t);
-  const own = createOutbox({ store, producer: "shop" });
+  const own = testOutbox({ store, producer: "shop" });
   await replay({
     policy: rebuild,
     source: lines("log.ndjson", payments(1)),

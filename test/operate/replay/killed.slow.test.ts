@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { rmSync } from "node:fs";
 import test from "node:test";
 import { build } from "esbuild";
-import { batch } from "../../../src/inbox/handler.ts";
+import { batch } from "../../support/route.ts";
 import type { ReplayReport } from "../../../src/operate/replay/replay.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { messageOf, payments, testReplay } from "./support.ts";

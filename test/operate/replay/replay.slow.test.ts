@@ -6,7 +6,7 @@ import { createAdmin } from "../../../src/operate/admin.ts";
 import type { ReplayMessageHandler } from "../../../src/operate/replay/handler-effects.ts";
 import { planReplay, replayStored } from "../../../src/replay.ts";
 import { listReplays } from "../../../src/store/replay/runs.ts";
-import { batch } from "../../../src/inbox/handler.ts";
+import { batch } from "../../support/route.ts";
 import { moveHorizon } from "../../support/horizon.ts";
 import { effects, messageOf, payments, record, testReplay, why } from "./support.ts";
 

@@ -12,7 +12,8 @@ import {
   type PostgresOptions,
 } from "../../../src/index.ts";
 import { identityDigest } from "../../../src/message/identity.ts";
-import { createRelay, refused } from "../../../src/relay.ts";
+import { refused } from "../../../src/relay.ts";
+import { createRelay } from "../../../src/relay/create-relay.ts";
 import { recordAttempt } from "../../../src/store/queue/attempts.ts";
 import { rotateLedger } from "../../../src/store/retention/rotate-ledger.ts";
 import { testDesk } from "../../cli/desk.ts";

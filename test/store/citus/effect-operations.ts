@@ -1,4 +1,4 @@
-import { createOutbox } from "../../../src/outbox/outbox.ts";
+import { testOutbox } from "../../support/outbox.ts";
 import { listScheduled } from "../../../src/store/effects/list-scheduled.ts";
 import { ration } from "../../../src/store/effects/ration.ts";
 import { advanceLeastFailed, advanceLines, holdBack } from "../../../src/store/effects/tenant-lines.ts";
@@ -22,7 +22,7 @@ export const effectOperations: Operations = {
     return (await admin.cancelMatching({ destination, text: "ccc" }, decider, { atMost: 51 })).answers;
   },
   "cancel and replace effects in each state": async ({ store, pool, schema, admin, inTransaction }) => {
-    const outbox = createOutbox({ store, producer: "orders" });
+    const outbox = testOutbox({ store, producer: "orders" });
     const cancel = (id: string) => inTransaction((tx) => outbox.cancel(tx, target(id)));
     const replace = (id: string) =>
       inTransaction((tx) => outbox.replace(tx, effect(id, { delayMs: 60_000 })));
@@ -86,7 +86,7 @@ export const effectOperations: Operations = {
   },
   "look for an unknown effect, and for attempts that may have arrived": async ({ store, inTransaction }) => {
     const { logger, logged } = keepLog();
-    const outbox = createOutbox({ store, producer: "orders", logger });
+    const outbox = testOutbox({ store, producer: "orders", logger });
     const name = { destination: "elsewhere", id: "r" };
     await inTransaction((tx) => outbox.send(tx, { ...name, tenant: "a", json: {}, delayMs: 60_000 }));
     const answers = [];
@@ -96,7 +96,7 @@ export const effectOperations: Operations = {
   },
   "keep a rate limit": async ({ store, inTransaction }) => {
     const effects = ["1", "2"].map((id) => effect(id, { destination: "limited", tenant: "a" }));
-    await inTransaction((tx) => createOutbox({ store, producer: "orders" }).sendAll(tx, effects));
+    await inTransaction((tx) => testOutbox({ store, producer: "orders" }).sendAll(tx, effects));
     const limit = { destination: "limited", rate: { max: 30, maxPerTenant: 10, perMs: 3_600_000 } };
     const allowed = async (name: string) => (await ration(store, limit, [{ name, count: 2 }]))[0]!.allowed;
     await openDestination(store, "limited");

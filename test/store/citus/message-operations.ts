@@ -10,7 +10,7 @@ import { createMessage } from "../../../src/message/create-message.ts";
 import { withFormerIdentity } from "../../../src/message/former-identity.ts";
 import type { MessageInput } from "../../../src/message/message.ts";
 import { effectIdOf, effectResults } from "../../../src/operate/effect-results.ts";
-import { createOutbox } from "../../../src/outbox/outbox.ts";
+import { testOutbox } from "../../support/outbox.ts";
 import { refused, sent } from "../../../src/relay/answer.ts";
 import type { Effect } from "../../../src/relay/effect.ts";
 import { tryDestinationNow } from "../../../src/store/workers/report.ts";
@@ -189,7 +189,7 @@ export const messageOperations: Operations = {
   },
   "request effects in a transaction of the caller": ({ store, inTransaction }) =>
     inTransaction(async (tx) => {
-      const outbox = createOutbox({ store, producer: "orders" });
+      const outbox = testOutbox({ store, producer: "orders" });
       const send = async (id: string, more: object = {}): Promise<boolean> =>
         (await outbox.send(tx, { id, destination: "mail", json: { id }, ...more })).fresh;
       return [
@@ -202,7 +202,7 @@ export const messageOperations: Operations = {
     }),
   "refuse an effect with another payload": ({ store, inTransaction }) =>
     inTransaction((tx) =>
-      createOutbox({ store, producer: "orders" }).send(tx, {
+      testOutbox({ store, producer: "orders" }).send(tx, {
         id: "sent",
         destination: "mail",
         json: "other",
@@ -227,7 +227,7 @@ export const messageOperations: Operations = {
   "send two effects with one id, and try their destination now": async ({ t, store, inTransaction }) => {
     for (const producer of ["orders", "subscriptions"])
       await inTransaction((tx) =>
-        createOutbox({ store, producer }).send(tx, { id: "1", destination: "charges", json: 1 }),
+        testOutbox({ store, producer }).send(tx, { id: "1", destination: "charges", json: 1 }),
       );
     const shares: Record<string, boolean | undefined> = {};
     const deliver = async ({ producer, sharesId }: Effect) => {
@@ -241,7 +241,7 @@ export const messageOperations: Operations = {
   },
   "send an effect that a dead relay had in hand": async ({ t, store, inTransaction }) => {
     const effect = { id: "1", destination: "orphans", json: 1, lifetimeMs: 3_600_000 };
-    await inTransaction((tx) => createOutbox({ store, producer: "orders" }).send(tx, effect));
+    await inTransaction((tx) => testOutbox({ store, producer: "orders" }).send(tx, effect));
     await openDestination(store, "orphans");
     await takeEffects(store, "orphans", { leaseMs: 1 });
     const [suspect] = await until(
@@ -254,7 +254,7 @@ export const messageOperations: Operations = {
   },
   "unpack effects, one of them under a known id": async ({ store, inbox, inTransaction, admin }) => {
     const id = effectIdOf("accounting", { producer: "shop", id: "bulk" }, 3);
-    const outbox = createOutbox({ store, producer: "accounting" });
+    const outbox = testOutbox({ store, producer: "accounting" });
     await inTransaction((tx) => outbox.send(tx, { id, destination: "bulk", json: "by hand" }));
     return [
       (await inbox.process(payment("bulk", { n: 20 }), pay)).outcome,

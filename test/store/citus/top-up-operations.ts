@@ -1,5 +1,5 @@
 import { ignore } from "../../../src/errors.ts";
-import { createOutbox } from "../../../src/outbox/outbox.ts";
+import { testOutbox } from "../../support/outbox.ts";
 import { SlotLeases, type LeaseRequest } from "../../../src/queue/slot-leases.ts";
 import { cancelledInHand } from "../../../src/store/effects/cancelled-in-hand.ts";
 import { callBackEffects } from "../../../src/store/queue/limited-retries.ts";
@@ -32,7 +32,7 @@ const rows = ["a1", "a2", "b1", "c1"].map((id) => ({ id, tenant: id[0]!, key: "s
 /** Takes that add to a leased slot. */
 export const topUpOperations: Operations = {
   "top up a slot of effects": async ({ store, pool, inTransaction }) => {
-    const [destination, outbox] = ["topped", createOutbox({ store, producer: "orders" })];
+    const [destination, outbox] = ["topped", testOutbox({ store, producer: "orders" })];
     await openSlots(store, [`>${destination}`]);
     await inTransaction((tx) =>
       outbox.sendAll(

@@ -1,6 +1,6 @@
 import { recallSpared } from "../../../src/store/queue/spared.ts";
 import { refused, sent } from "../../../src/relay/answer.ts";
-import { createOutbox } from "../../../src/outbox/outbox.ts";
+import { testOutbox } from "../../support/outbox.ts";
 import { cleanupOf, fastPace } from "../../operate/retention/cleanup-case.ts";
 import { effect, startRelay } from "../../relay/support.ts";
 import { until } from "../../support/wait.ts";
@@ -33,7 +33,7 @@ export const burstOperations: Operations = {
   },
   "send effects, of which some fail": async ({ t, store, inTransaction }) => {
     const effects = some.map((id) => effect(id, { destination: busy, key: id }));
-    await inTransaction((tx) => createOutbox({ store, producer: "orders" }).sendAll(tx, effects));
+    await inTransaction((tx) => testOutbox({ store, producer: "orders" }).sendAll(tx, effects));
     let calls = 0;
     const deliver = () => {
       if (++calls % 7 === 0) throw new Error("not now");
