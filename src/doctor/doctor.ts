@@ -1,5 +1,5 @@
 import { hasCode } from "../errors.ts";
-import { withKnownNames } from "../options/known-options.ts";
+import { checkNames } from "../options/known-options.ts";
 import { launcher } from "../message/printed-command.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import { checkStore } from "../store/check-store.ts";
@@ -35,7 +35,7 @@ export interface DoctorOptions {
  */
 export async function doctor(store: Store, options: DoctorOptions = {}): Promise<readonly Finding[]> {
   checkStore(store);
-  withKnownNames("doctor: ", options, { stuckAfterMs: true, now: true, oldMs: true });
+  checkNames("doctor: ", options, { stuckAfterMs: true, now: true, oldMs: true });
   const { now = Date.now, oldMs = 3_600_000 } = options;
   const afterMs = wholeNumber("stuckAfterMs", options.stuckAfterMs, stuckAfterMs, 0, 1e12);
   const connection = await store.connect().catch(async (error: unknown) => {

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { invalidOption } from "../errors.ts";
-import { warnOfNames } from "../options/known-options.ts";
+import { checkNames } from "../options/known-options.ts";
 import { canonicalHash } from "./former-json-hash/canonical-hash.ts";
 import { jsonMeaning } from "./json-meaning.ts";
 import { minimalPointers, pointerTree, type PointerTree } from "./json-pointer.ts";
@@ -49,7 +49,7 @@ export function fingerprintMode(options: FingerprintOptions = { by: "json" }): F
   if (by !== "bytes" && by !== "json") {
     throw invalidOption(`fingerprint.by must be "bytes" or "json", not ${showValue(by)}.`);
   }
-  warnOfNames("fingerprint.", options as { by: unknown; except?: unknown }, { by: true, except: true });
+  checkNames("fingerprint.", options as { by: unknown; except?: unknown }, { by: true, except: true });
   if (except === undefined) return by === "bytes" ? "b" : "j";
   if (by === "bytes")
     throw invalidOption('fingerprint.except needs by: "json", because bytes have no parts.');

@@ -1,6 +1,6 @@
 // The fields of what `Admin` takes. A misspelt part of a filter would match more than was meant.
 import { invalidOption } from "../errors.ts";
-import { withKnownNames, type OptionNames } from "../options/known-options.ts";
+import { checkNames, type OptionNames } from "../options/known-options.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import type { QuarantineFilter } from "../store/quarantine/quarantine-filter.ts";
 import type { WaitingFilter } from "../store/queue/list-waiting.ts";
@@ -45,10 +45,10 @@ export function refuseUnseenDryRun(options: object, advice: string): void {
 
 /** Checks the names in a filter of the quarantine. */
 export const checkedFilter = (filter: QuarantineFilter): QuarantineFilter =>
-  withKnownNames("filter.", filter, quarantineFields);
+  checkNames("filter.", filter, quarantineFields);
 
 /** Checks the options of a purge, and returns the age that they name. */
 export function checkedAge(options: { readonly decidedBeforeMs: number } & QueueFilter): number {
-  const { decidedBeforeMs } = withKnownNames("purge: ", options, { ...queueFields, decidedBeforeMs: true });
+  const { decidedBeforeMs } = checkNames("purge: ", options, { ...queueFields, decidedBeforeMs: true });
   return wholeNumber("decidedBeforeMs", decidedBeforeMs, Number.NaN, 0, Number.MAX_SAFE_INTEGER);
 }

@@ -44,7 +44,7 @@ import { listHistory, type HistoryListOptions } from "./show-history.ts";
 import { consumerStates } from "../store/consumer-states.ts";
 import { setPause } from "./pause-consumer.ts";
 import { listPausedParts } from "../store/queue/part-pauses.ts";
-import { withKnownNames, warnOfNames } from "../options/known-options.ts";
+import { checkNames } from "../options/known-options.ts";
 import { routeStatus } from "../store/queue/route-status.ts";
 import { refuseRetryOfRepaired } from "../store/many-schemas/other-repairs.ts";
 import { hidingStore } from "./hiding-store.ts";
@@ -60,7 +60,7 @@ export function adminWith(
   checksOf: ((entry: QuarantineEntry) => Promise<RepairChecks>) | undefined,
 ): Admin {
   noteAdmin();
-  warnOfNames("createAdmin: ", options, {
+  checkNames("createAdmin: ", options, {
     store: true,
     payloadSchema: true,
     handler: true,
@@ -80,7 +80,7 @@ export function adminWith(
   }
 
   function restored(entry: QuarantineEntry, changes: RepairInput): RepairInput {
-    const { payload } = withKnownNames("repair: ", changes, repairFields);
+    const { payload } = checkNames("repair: ", changes, repairFields);
     if (payload === undefined || payload === null) return changes;
     return { ...changes, payload: redaction.restore(payload, bodyOf(entry).payload) };
   }
@@ -103,7 +103,7 @@ export function adminWith(
     routes: () => routeStatus(store),
     consumers: () => consumerStates(store),
     async stuck(options = {}) {
-      const { afterMs } = withKnownNames("stuck: ", options, { afterMs: true });
+      const { afterMs } = checkNames("stuck: ", options, { afterMs: true });
       return findStuck(store, wholeNumber("afterMs", afterMs, stuckAfterMs, 0, 1e12));
     },
     pause: (what, decider) => setPause(store, { kind: "pause", what }, decider),
@@ -112,16 +112,16 @@ export function adminWith(
     explain: (request) =>
       explain(
         store,
-        withKnownNames("explain: ", request, { ...queueFields, id: true, tenant: true, producer: true }),
+        checkNames("explain: ", request, { ...queueFields, id: true, tenant: true, producer: true }),
         redaction,
       ),
     find: async (text) => (await find(store, redaction, text)).found,
     listHistory: (options: HistoryListOptions<string> = {}) => listHistory<never>(store, redaction, options),
 
     listWaiting: (options = {}) =>
-      listWaiting(store, withKnownNames("filter.", options, { ...waitingFields, ...pageFields })),
+      listWaiting(store, checkNames("filter.", options, { ...waitingFields, ...pageFields })),
     searchWaiting: (options = {}) => searchWaiting({ store, redaction }, options),
-    countWaiting: (filter = {}) => countWaiting(store, withKnownNames("filter.", filter, waitingFields)),
+    countWaiting: (filter = {}) => countWaiting(store, checkNames("filter.", filter, waitingFields)),
     cancel: (effect, decider) => cancelAndRecord(store, effect, checkedDecider(decider)),
     resend: (filter, decider, options) => resend(store, { filter, options }, decider),
     cancelMatching: (search, decider, options) =>
@@ -134,7 +134,7 @@ export function adminWith(
     },
 
     listQuarantine: (options = {}) =>
-      listQuarantine(store, withKnownNames("filter.", options, { ...quarantineFields, ...pageFields })),
+      listQuarantine(store, checkNames("filter.", options, { ...quarantineFields, ...pageFields })),
     groupQuarantine: (filter = {}, limit = 100) => groupQuarantine(store, checkedFilter(filter), limit),
     countQuarantine: (filter = {}, decision) => countQuarantine(store, checkedFilter(filter), decision),
     async show(id) {
@@ -211,7 +211,7 @@ export function adminWith(
     async erase(consumer, given, decider, options = {}) {
       const { discard = false, effects = [], dryRun = false, ...others } = options;
       refuseUnseenDryRun(others, "Did you mean dryRun?");
-      withKnownNames("erase: ", options, { discard: true, effects: true, dryRun: true });
+      checkNames("erase: ", options, { discard: true, effects: true, dryRun: true });
       const identity = await declaredIdentity(store, consumer, given);
       return erase(
         store,

@@ -2,7 +2,7 @@ import { invalidOption } from "../errors.ts";
 import { descentOf } from "../message/descent.ts";
 import { turnAwayAdvice } from "../message/refusal-reason.ts";
 import { showList, showValue } from "../message/show-value.ts";
-import { withKnownNames } from "../options/known-options.ts";
+import { checkNames } from "../options/known-options.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { findSchemas } from "../store/many-schemas/find-schemas.ts";
 import { homeOf } from "../store/many-schemas/home.ts";
@@ -44,7 +44,7 @@ export async function findPart(
   given: Pausable,
   declared: readonly Pausable[] = [],
 ): Promise<Pausable> {
-  const { consumer, route, destination } = withKnownNames("pause: ", given, {
+  const { consumer, route, destination } = checkNames("pause: ", given, {
     consumer: true,
     route: true,
     destination: true,

@@ -1,4 +1,4 @@
-import { withKnownNames } from "../options/known-options.ts";
+import { checkNames } from "../options/known-options.ts";
 import type { StoreCore } from "../store/connection.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
 import { retryNow, type WaitingFilter } from "../store/queue/list-waiting.ts";
@@ -18,7 +18,7 @@ export async function retryMatching(
   search: WaitingSearch,
   decider: Decider,
 ): Promise<number> {
-  const { text: typed, since: from, until: to, ...filter } = withKnownNames("filter.", search, searchFields);
+  const { text: typed, since: from, until: to, ...filter } = checkNames("filter.", search, searchFields);
   const [text, since, until] = [typed || undefined, from ?? undefined, to ?? undefined];
   // The text may be personal data.
   const foundBy = { since, until, byText: text === undefined ? undefined : true };

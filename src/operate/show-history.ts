@@ -1,7 +1,7 @@
 import { findByWireId } from "../store/explain/by-wire-id.ts";
 import { hasCode, invalidOption } from "../errors.ts";
 import { showList, showValue } from "../message/show-value.ts";
-import { withKnownNames, type OptionNames } from "../options/known-options.ts";
+import { checkNames, type OptionNames } from "../options/known-options.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import { effectHistorySources, historySourcesOf, type HistoryFilter } from "../store/history/find-history.ts";
 import type { HistoryEntry, HistoryRow, Unreadable } from "../store/history/history-row.ts";
@@ -93,7 +93,7 @@ export async function listHistory<Outcome extends string = AnyOutcome>(
   redaction: Redaction,
   options: HistoryListOptions<string>,
 ): Promise<HistoryPage<Outcome>> {
-  const { after, limit, withinMs, ...given } = withKnownNames("filter.", options, fields);
+  const { after, limit, withinMs, ...given } = checkNames("filter.", options, fields);
   const filter = await withWireId(store, given);
   const { destination, route, outcome } = filter;
   if (destination !== undefined && route !== undefined)

@@ -1,4 +1,4 @@
-import { checkNames, withKnownNames, type OptionNames } from "../options/known-options.ts";
+import { checkNames, type OptionNames } from "../options/known-options.ts";
 import { isUint8Array } from "node:util/types";
 import { InboxError } from "../errors.ts";
 import { checkContent, checkIdentity, storableKey } from "../message/check-message.ts";
@@ -54,11 +54,7 @@ export function readEffect(
   if (typeof input !== "object" || input === null) {
     throw invalid(undefined, `An effect must be an object, not ${showValue(input)}.`);
   }
-  const { destination, key, type, time, tenant, delayMs, lifetimeMs } = withKnownNames(
-    "send: ",
-    input,
-    fields,
-  );
+  const { destination, key, type, time, tenant, delayMs, lifetimeMs } = checkNames("send: ", input, fields);
   const { payload, headers: own } = bodyOf(id, input);
   const headers = added === undefined ? (own ?? noHeaders) : { ...added, ...own };
   checkDestination(id, destination);

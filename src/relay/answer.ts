@@ -1,5 +1,5 @@
 import { ignore } from "../errors.ts";
-import { withKnownNames } from "../options/known-options.ts";
+import { checkNames } from "../options/known-options.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 
 // The same for every copy of this package in a process, so that their answers are recognized.
@@ -90,7 +90,7 @@ export const again = (error: unknown, how: Partial<Omit<Again, typeof mark | "er
     ambiguous: false,
     fault: "effect",
     ...(how?.fault === "effect" && { [blamesEffect]: true }),
-    ...withKnownNames("again: ", how, {
+    ...checkNames("again: ", how, {
       ambiguous: true,
       fault: true,
       pauseMs: true,

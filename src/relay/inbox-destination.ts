@@ -14,7 +14,7 @@ import type { DeliveryOptions, Destination } from "./destination.ts";
 import type { Effect } from "./effect.ts";
 import { tuned } from "../util/tuning.ts";
 import { destinationNames } from "./destination-names.ts";
-import { warnOfNames } from "../options/known-options.ts";
+import { checkNames } from "../options/known-options.ts";
 
 export interface InboxDestinationOptions extends DeliveryOptions {
   /** The store of the receiving inbox: another schema, or another database. */
@@ -36,7 +36,7 @@ const limits = { lockTimeoutMs: 1_000 };
  * has another one. Throws `invalid-option`.
  */
 export function inboxDestination(options: InboxDestinationOptions): Destination {
-  warnOfNames("inboxDestination: ", options, {
+  checkNames("inboxDestination: ", options, {
     ...destinationNames,
     store: true,
     consumer: true,

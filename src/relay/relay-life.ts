@@ -1,4 +1,4 @@
-import { withKnownNames } from "../options/known-options.ts";
+import { checkNames } from "../options/known-options.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore, invalidOption } from "../errors.ts";
 import { refuseOption } from "../message/refuse-option.ts";
@@ -77,7 +77,7 @@ export function relayLife(parts: RelayLifeParts): RelayLife {
 
   return {
     async start(options) {
-      const given = withKnownNames("start: ", options, { untilDrained: true, ...onceNames }) ?? {};
+      const given = checkNames("start: ", options, { untilDrained: true, ...onceNames }) ?? {};
       const untilDrained = given.untilDrained ?? false;
       if (typeof untilDrained !== "boolean") refuseOption("untilDrained must be true or false", untilDrained);
       if (stopped !== undefined)

@@ -16,7 +16,7 @@ import { renewConnections } from "./many-schemas/renew-connections.ts";
 import { homeName, schemaStores, type SchemaOf, type SchemaStores } from "./many-schemas/schema-stores.ts";
 import { SilentSchemas } from "./many-schemas/silent-schemas.ts";
 import type { Store } from "./store.ts";
-import { warnOfNames } from "../options/known-options.ts";
+import { checkNames } from "../options/known-options.ts";
 import { tuned } from "../util/tuning.ts";
 import { findSilence } from "./many-schemas/find-silence.ts";
 
@@ -97,7 +97,7 @@ export function postgres(
   pool: unknown,
   options: PostgresOptions | ManySchemasOptions = {},
 ): Store | SchemaStores {
-  warnOfNames("postgres: ", options, {
+  checkNames("postgres: ", options, {
     schema: true,
     connectTimeoutMs: true,
     prepare: true,

@@ -1,4 +1,4 @@
-import { withKnownNames } from "../options/known-options.ts";
+import { checkNames } from "../options/known-options.ts";
 import {
   metrics as global,
   type BatchObservableCallback,
@@ -25,7 +25,7 @@ export class InboxInstrumentation {
   #leave: () => void = () => undefined;
 
   constructor(options: MeterOptions = {}) {
-    this.#options = withKnownNames("InboxInstrumentation: ", options, { store: true, logger: true });
+    this.#options = checkNames("InboxInstrumentation: ", options, { store: true, logger: true });
   }
 
   getConfig(): { readonly enabled: boolean } {

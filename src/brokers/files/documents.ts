@@ -11,7 +11,7 @@ import { HandedOver } from "../handed-over.ts";
 import { createItemReader, type ItemReader } from "../../message/formats/read-items.ts";
 import { readingMark, type CheckpointStore } from "./checkpoint.ts";
 import { documentPaths, readDocument, type DocumentFile } from "./document-files.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 import { restoreExported } from "../../message/formats/exported.ts";
 
@@ -59,7 +59,7 @@ const mebibyte = 1024 * 1024;
  */
 export function documents(options: DocumentsOptions): DocumentsSource {
   const { from, tenant, checkpoints, onNotice = () => undefined } = options;
-  warnOfNames("documents: ", options, {
+  checkNames("documents: ", options, {
     from: true,
     identity: true,
     tenant: true,

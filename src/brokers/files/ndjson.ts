@@ -9,7 +9,7 @@ import { openFile, refuseForeign, streamInput } from "./input.ts";
 import { NdjsonSession, type NdjsonLimits } from "./ndjson-session.ts";
 import { createLineReader } from "./read-line.ts";
 import { tuned } from "../../util/tuning.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
 export interface NdjsonOptions {
@@ -60,7 +60,7 @@ const usualLimits: NdjsonLimits = {
  */
 export function ndjson(options: NdjsonOptions): NdjsonSource {
   const { from, identity, tenant, checkpoints, onNotice = () => undefined } = options;
-  warnOfNames("ndjson: ", options, {
+  checkNames("ndjson: ", options, {
     from: true,
     identity: true,
     tenant: true,

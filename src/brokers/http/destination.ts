@@ -19,7 +19,7 @@ import {
 } from "./send-request.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 
 /**
  * A failed attempt is `ambiguous`, except after 307, 308, 401, 403, 407, 408, 421, 423, 425, 429, and 503 with
@@ -129,7 +129,7 @@ export const httpDestination = (options: HttpDestinationOptions): Destination =>
 
 /** Makes an `httpDestination`, or a preset of it. */
 export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): Destination {
-  warnOfNames(preset ? "webhookDestination: " : "httpDestination: ", options, {
+  checkNames(preset ? "webhookDestination: " : "httpDestination: ", options, {
     ...destinationNames,
     url: true,
     recipientOf: true,

@@ -12,7 +12,7 @@ import type { KafkaProducer, OutgoingRecord, SendFailure } from "./kafka-produce
 import { sendInOrder, type Outgoing } from "./send-in-order.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
-import { trueOrFalse, warnOfNames } from "../../options/known-options.ts";
+import { trueOrFalse, checkNames } from "../../options/known-options.ts";
 
 export interface KafkaDestinationOptions extends SourceOption, PlainOption, DeliveryOptions {
   /** `confluentProducer(...)` or `kafkajsProducer(...)`. Use one for each destination. */
@@ -40,7 +40,7 @@ const overheadBytes = 80;
  * exist, the effect is tried again later. An effect that is too large goes to quarantine.
  */
 export function kafkaDestination(options: KafkaDestinationOptions): Destination {
-  warnOfNames("kafkaDestination: ", options, {
+  checkNames("kafkaDestination: ", options, {
     ...destinationNames,
     producer: true,
     topic: true,

@@ -21,7 +21,7 @@ import type { KafkajsKafka } from "./kafkajs-shapes.ts";
 import { createKafkajsSockets } from "./kafkajs-sockets.ts";
 import { askGroupOffsets, createKafkajsWatermarks } from "./kafkajs-watermarks.ts";
 import { topicConfigOf } from "./kept.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { isLoading, isPassing } from "./kafkajs-errors.ts";
 
@@ -63,7 +63,7 @@ export function kafkajs(
   config: KafkajsConfig,
   options: KafkajsOptions = {},
 ): KafkaClient {
-  warnOfNames("kafkajs: ", options, { fromBeginning: true, consumer: true });
+  checkNames("kafkajs: ", options, { fromBeginning: true, consumer: true });
   if (typeof Kafka !== "function") refuseOption("kafkajs: Kafka must be the class of kafkajs", Kafka);
   checkConfig("kafkajs", config);
   const { consumer = {} } = options;

@@ -3,7 +3,7 @@ import { createItemReader } from "../../message/formats/read-items.ts";
 import { GroupConsumer } from "./group-consumer.ts";
 import { kafkaSettings, type KafkaOptions, type KafkaSettings } from "./kafka-options.ts";
 import { tuned } from "../../util/tuning.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
 /** How far the source has come in a partition. */
@@ -57,7 +57,7 @@ export interface KafkaSource extends Source {
  * topic from its start, or one partition from the offset that `accept` names.
  */
 export function kafka(options: KafkaOptions): KafkaSource {
-  warnOfNames("kafka: ", options, {
+  checkNames("kafka: ", options, {
     client: true,
     topics: true,
     groupId: true,

@@ -11,7 +11,7 @@ import { checkName } from "./nats-options.ts";
 import { ownConnection } from "./own-connection.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
-import { trueOrFalse, warnOfNames } from "../../options/known-options.ts";
+import { trueOrFalse, checkNames } from "../../options/known-options.ts";
 
 export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeaders>
   extends PlainOption, DeliveryOptions {
@@ -54,7 +54,7 @@ export interface NatsConnectingOptions<Headers extends NatsHeaders = NatsHeaders
 export function natsDestination<Headers extends NatsHeaders>(
   options: NatsDestinationOptions<Headers> | NatsConnectingOptions<Headers>,
 ): Destination {
-  warnOfNames("natsDestination: ", options, {
+  checkNames("natsDestination: ", options, {
     ...destinationNames,
     client: true,
     jetstream: true,

@@ -8,7 +8,7 @@ import { ackWaitsMs, reportKept } from "./kept.ts";
 import { natsSettings, type NatsOptions, type NatsSettings } from "./nats-options.ts";
 import { NatsSession } from "./nats-session.ts";
 import { tuned } from "../../util/tuning.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
 /** What a source has in flight, and what happened so far. */
@@ -34,7 +34,7 @@ export interface NatsSource extends Source {
  * A message that goes to quarantine gets `term`, which stops further deliveries.
  */
 export function nats(options: NatsOptions): NatsSource {
-  warnOfNames("nats: ", options, {
+  checkNames("nats: ", options, {
     producer: true,
     identity: true,
     jetstream: true,

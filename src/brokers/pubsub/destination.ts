@@ -1,4 +1,4 @@
-import { trueOrFalse, warnOfNames } from "../../options/known-options.ts";
+import { trueOrFalse, checkNames } from "../../options/known-options.ts";
 import { again, isSent, refused, sent, type Answer } from "../../relay/answer.ts";
 import type { PlainOption } from "../../relay/cloud-event.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
@@ -49,7 +49,7 @@ const maxRequestBytes = 9_000_000;
  * With `plain`, the ordering key is still sent. Pub/Sub's own message id changes when the relay sends an effect again.
  */
 export function pubsubDestination(options: PubsubDestinationOptions): Destination {
-  warnOfNames("pubsubDestination: ", options, {
+  checkNames("pubsubDestination: ", options, {
     ...destinationNames,
     client: true,
     topic: true,

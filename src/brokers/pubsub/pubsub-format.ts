@@ -14,7 +14,7 @@ import { mapReceived } from "../../message/formats/undecoded.ts";
 import { propertyText } from "../../message/property.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { inGroup } from "../in-group.ts";
 
 /** The attribute that holds the producer's id, unless `identity` says otherwise. */
@@ -82,7 +82,7 @@ const why: Why = {
  */
 export function pubsubMessageId(options: RequiredProducer & PartOptions): Format {
   const producer = requiredProducer((options as Partial<RequiredProducer> | undefined)?.producer);
-  warnOfNames("pubsubMessageId: ", options, { ...partNames, producer: true });
+  checkNames("pubsubMessageId: ", options, { ...partNames, producer: true });
   const producerOf = producerReader({ producer });
   return withParts(options, {
     name: "pubsub-message-id",

@@ -1,6 +1,6 @@
 import { invalidOption } from "../../errors.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import type { Verify } from "../../webhooks/verify/verify.ts";
 
 /** What the receiver uses of `new OAuth2Client()` of `google-auth-library`. */
@@ -33,7 +33,7 @@ export function verifyPushToken(
         "anyone could send messages. Set verify: false if Cloud Run or a proxy lets only the subscription's account in.",
     );
   }
-  warnOfNames("verify.", options, { client: true, audience: true, serviceAccount: true });
+  checkNames("verify.", options, { client: true, audience: true, serviceAccount: true });
   // Without an audience, the library accepts tokens that were made for any other service.
   if (typeof audience !== "string" || audience === "")
     return refuseOption("verify.audience must be the audience of the subscription's tokens", audience);

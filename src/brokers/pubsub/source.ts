@@ -2,7 +2,7 @@ import { InboxError } from "../../errors.ts";
 import type { Intake, Source } from "../../inbox/source.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 import type { SourceIdentity } from "../../message/formats/formats.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { createItemReader } from "../../message/formats/read-items.ts";
 import { connectSubscriber, disconnect } from "./connect.ts";
 import { checkResource, type PubsubClient } from "./pubsub-client.ts";
@@ -53,7 +53,7 @@ const unreachable =
  * acknowledgement.
  */
 export function pubsub(options: PubsubOptions): PubsubSource {
-  warnOfNames("pubsub: ", options, {
+  checkNames("pubsub: ", options, {
     producer: true,
     identity: true,
     client: true,

@@ -13,7 +13,7 @@ import { wireProperties, type RabbitmqProperties } from "./properties.ts";
 import { Publisher } from "./publisher.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
-import { trueOrFalse, warnOfNames, warnOfOption } from "../../options/known-options.ts";
+import { trueOrFalse, checkNames, warnOfOption } from "../../options/known-options.ts";
 
 type Target = string | ((effect: Effect) => string);
 
@@ -59,7 +59,7 @@ export interface RabbitmqDestinationOptions extends SourceOption, PlainOption, D
  * messages are still persistent, and keep their content type.
  */
 export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destination {
-  warnOfNames("rabbitmqDestination: ", options, {
+  checkNames("rabbitmqDestination: ", options, {
     ...destinationNames,
     client: true,
     queue: true,

@@ -1,7 +1,7 @@
 import { InboxError, invalidOption } from "../../errors.ts";
 import { property, propertyText } from "../../message/property.ts";
 import { tuned } from "../../util/tuning.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 
 /** Where RabbitMQ's management plugin listens. */
 export interface Management {
@@ -30,7 +30,7 @@ const answerTimeoutMs = 5_000;
 
 /** Throws `invalid-option` for a URL with credentials: sooner or later it would end up in a log. */
 export function checkManagement(management: Management): void {
-  warnOfNames("management.", management, { url: true, username: true, password: true, vhost: true });
+  checkNames("management.", management, { url: true, username: true, password: true, vhost: true });
   const { url: text } = management;
   const url = typeof text === "string" && URL.canParse(text) ? new URL(text) : undefined;
   if (url !== undefined && /^https?:$/.test(url.protocol) && url.username === "" && url.password === "")

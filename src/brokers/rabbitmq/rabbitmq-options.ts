@@ -9,7 +9,7 @@ import { checkClient } from "./connection.ts";
 import { checkManagement, type Management } from "./management.ts";
 import type { QueueFacts } from "./queue-facts.ts";
 import { tuned } from "../../util/tuning.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 
 /** With `producer`, the id of a message is its property `message_id`. Any other way to find the id is an `identity`. */
 export type RabbitmqOptions = SourceIdentity & {
@@ -75,7 +75,7 @@ export function rabbitmqSettings(options: RabbitmqOptions): RabbitmqSettings {
   checkKeyOption(key, "routing-key");
   if (prefetch !== undefined) wholeNumber("prefetch", prefetch, 1, 1, 65_535);
   if (management !== undefined) checkManagement(management);
-  warnOfNames("queueFacts.", queueFacts, {
+  checkNames("queueFacts.", queueFacts, {
     type: true,
     deliveryLimit: true,
     deadLetterExchange: true,

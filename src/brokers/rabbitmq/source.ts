@@ -4,7 +4,7 @@ import { createItemReader } from "../../message/formats/read-items.ts";
 import { findQueueFacts } from "./queue-facts.ts";
 import { RabbitmqSession, streamRefused } from "./rabbitmq-session.ts";
 import { rabbitmqSettings, type RabbitmqOptions } from "./rabbitmq-options.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
 /** What a source has in flight, and what happened so far. */
@@ -43,7 +43,7 @@ export interface RabbitmqSource extends Source {
  * - It unsubscribes from any other quorum queue.
  */
 export function rabbitmq(options: RabbitmqOptions): RabbitmqSource {
-  warnOfNames("rabbitmq: ", options, {
+  checkNames("rabbitmq: ", options, {
     producer: true,
     identity: true,
     client: true,

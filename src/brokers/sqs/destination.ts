@@ -11,7 +11,7 @@ import { sqsEntry, type SizedEntry } from "./sqs-entry.ts";
 import { checkQueue } from "./sqs-options.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
-import { trueOrFalse, warnOfNames } from "../../options/known-options.ts";
+import { trueOrFalse, checkNames } from "../../options/known-options.ts";
 
 export interface SqsDestinationOptions extends PlainOption, DeliveryOptions {
   /** An `SQSClient` of `@aws-sdk/client-sqs`. You close it yourself. */
@@ -45,7 +45,7 @@ const mostEntries = 10;
  * effect that is too large goes to quarantine.
  */
 export function sqsDestination(options: SqsDestinationOptions): Destination {
-  warnOfNames("sqsDestination: ", options, {
+  checkNames("sqsDestination: ", options, {
     ...destinationNames,
     client: true,
     queueUrl: true,

@@ -8,7 +8,7 @@ import { connectSqs, type SqsApi } from "./sqs-api.ts";
 import { sqsSettings, type SqsSourceOptions } from "./sqs-options.ts";
 import { SqsSession } from "./sqs-session.ts";
 import { tuned } from "../../util/tuning.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
 export interface SqsSource extends Source {
@@ -34,7 +34,7 @@ const fewDeliveries = 10;
  * a warning.
  */
 export function sqs(options: SqsSourceOptions): SqsSource {
-  warnOfNames("sqs: ", options, {
+  checkNames("sqs: ", options, {
     producer: true,
     identity: true,
     client: true,

@@ -1,4 +1,4 @@
-import { withKnownNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { codeOf, InboxError } from "../../errors.ts";
 import { errorToStore, withoutSecrets } from "../../message/error-text.ts";
 import { isRejected } from "../../message/message.ts";
@@ -110,7 +110,7 @@ export async function dryRun(
   given: Given,
   options: DryRunOptions = {},
 ): Promise<DryRun> {
-  withKnownNames("dryRun: ", options, { values: true });
+  checkNames("dryRun: ", options, { values: true });
   const message = receive(given);
   if (isRejected(message)) throw new InboxError("decision-needs", message.rejected.text);
   const item = newItem(context, message, {

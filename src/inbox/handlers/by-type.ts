@@ -1,4 +1,4 @@
-import { checkNames, warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { invalidOption } from "../../errors.ts";
 import { addNotes, asArrived, notesOf, shownAs, withData } from "../../message/create-message.ts";
@@ -102,7 +102,7 @@ export function byType<Schemas, Context = HandlerContext, Data = unknown>(
   const named = new Map(given);
   const types = collectTypes([...named.keys()], options?.others);
   const other = othersHandler<Context>(options?.others, types);
-  warnOfNames("byType: ", options, { others: true });
+  checkNames("byType: ", options, { others: true });
   // A function in `others` may decode the type itself, so it gets every type that is not spelled exactly like a known one.
   const nameOf = (type: string): string =>
     known.has(type) || typeof options.others === "function" ? type : decodeJsonValue(type);
@@ -183,7 +183,7 @@ function handlerOf<Context>(type: string, given: TypeHandler<unknown, Context>):
     throw invalidOption(
       `The handler of type ${name} must be a function, { validate, handler } or { schema, handle }. It cannot be batch(…).`,
     );
-  warnOfNames(`byType: ${type}.`, given, { schema: true, handle: true });
+  checkNames(`byType: ${type}.`, given, { schema: true, handle: true });
   const schema = given.schema as StandardSchemaV1 | undefined;
   if (schema === undefined) return (message, context) => given.handle(message, context);
   if (typeof schema?.["~standard"]?.validate !== "function")

@@ -3,7 +3,7 @@ import { gunzip, gunzipSync, type ZlibOptions } from "node:zlib";
 import { percentDecoded } from "../../util/percent-decoded.ts";
 import type { Fault } from "../check-message.ts";
 import { storeText, type FormatNotes } from "../create-message.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { refuseOption } from "../refuse-option.ts";
 import { readEnvelope, type PartInfo, type TypedName, type UserMessage } from "./as4-envelope.ts";
 import { fault, ignored, malformed, refused } from "./format.ts";
@@ -43,7 +43,7 @@ const why: Why = {
  * href, mimeType, base64 }`. An encrypted message goes to quarantine.
  */
 export function as4(options: As4Options = {}): Format {
-  warnOfNames("as4: ", options, { ...partNames, maxPayloadBytes: true });
+  checkNames("as4: ", options, { ...partNames, maxPayloadBytes: true });
   const { maxPayloadBytes = 64 * 1024 * 1024 } = options;
   if (!(maxPayloadBytes >= 0)) refuseOption("maxPayloadBytes must be a number of bytes", maxPayloadBytes);
   const format: Format = {

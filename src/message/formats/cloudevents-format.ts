@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { isRejected } from "../message.ts";
 import { readJson } from "../json-document.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";
@@ -28,7 +28,7 @@ const why: Why = {
  * The producer is the event's `source`. The key is its `partitionkey`, or else the broker's key, or else its `subject`.
  */
 export function cloudevents(options?: PartOptions): Format {
-  warnOfNames("cloudevents: ", options, partNames);
+  checkNames("cloudevents: ", options, partNames);
   return withParts(options, {
     name: "cloudevents",
     identityHeaders: ["ce-id", "ce-source"],

@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { canonicalJson } from "../canonical-json.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { maxIdBytes } from "../limits.ts";
@@ -37,7 +37,7 @@ const why: Why = {
  * `ts_ms`, the time at which it read the change.
  */
 export function debeziumChange(options?: PartOptions): Format {
-  warnOfNames("debeziumChange: ", options, partNames);
+  checkNames("debeziumChange: ", options, partNames);
   return withParts(options, {
     name: "debezium-change",
     fingerprint: {

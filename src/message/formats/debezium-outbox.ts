@@ -1,4 +1,4 @@
-import { oneOf, warnOfNames } from "../../options/known-options.ts";
+import { oneOf, checkNames } from "../../options/known-options.ts";
 import { parseJson } from "../../util/parse-json.ts";
 import { producerReader, type NamedProducer } from "./producer.ts";
 import { ignored, isFault, readAs, refused, type Format, type RawDelivery, type Why } from "./format.ts";
@@ -23,7 +23,7 @@ export interface DebeziumOutboxOptions extends NamedProducer, PartOptions {
  * heartbeats are ignored.
  */
 export function debeziumOutbox(options: DebeziumOutboxOptions = {}): Format {
-  warnOfNames("debeziumOutbox: ", options, { ...partNames, producer: true, idRule: true, idHeader: true });
+  checkNames("debeziumOutbox: ", options, { ...partNames, producer: true, idRule: true, idHeader: true });
   const idRule = oneOf("idRule", options.idRule ?? undefined, ["text", "uuid"]);
   const producerOf = producerReader(options);
   const { idHeader = "id" } = options;

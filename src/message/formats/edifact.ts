@@ -1,4 +1,4 @@
-import { oneOf, orWarn, warnOfNames } from "../../options/known-options.ts";
+import { oneOf, checkNames } from "../../options/known-options.ts";
 import { collectItems, ignored, malformed, partsOf, readAs, refused } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { readInterchanges, type EdiParty, type Header, type Interchange } from "./edifact-interchange.ts";
@@ -51,9 +51,9 @@ const why: Why = {
  * differ only in line ends are duplicates.
  */
 export function edifact(options: EdifactOptions = {}): Format {
-  warnOfNames("edifact: ", options, { ...partNames, period: true, test: true });
+  checkNames("edifact: ", options, { ...partNames, period: true, test: true });
   if (typeof options.period !== "function") oneOf("period", options.period, periods);
-  orWarn(() => oneOf("test", options.test, ["ignore", "accept"]), "ignore");
+  oneOf("test", options.test, ["ignore", "accept"]);
   const format: Format = {
     name: "edifact",
     settings: JSON.stringify([options.period ?? "ever", options.test ?? "ignore"]),

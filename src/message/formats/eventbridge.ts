@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { readJson } from "../json-document.ts";
 import { isFault, malformed, refused, type Format, type Why } from "./format.ts";
 import { joinName } from "./join-name.ts";
@@ -22,7 +22,7 @@ const why: Why = {
  * The producer is the AWS account with the event's `source`. The key is the SQS FIFO group, if any.
  */
 export function eventbridge(options?: PartOptions): Format {
-  warnOfNames("eventbridge: ", options, partNames);
+  checkNames("eventbridge: ", options, partNames);
   return withParts(options, {
     name: "eventbridge",
     read(delivery) {

@@ -5,7 +5,7 @@ import { headerTexts, type IdRule } from "./header-value.ts";
 import { idHeader as findId } from "./no-id.ts";
 import { partitionKey } from "./partition-key.ts";
 import { producerReader, type NamedProducer } from "./producer.ts";
-import { oneOf, warnOfNames } from "../../options/known-options.ts";
+import { oneOf, checkNames } from "../../options/known-options.ts";
 import { partNames, withParts, type PartOptions } from "./parts.ts";
 import { headerPlace } from "./place.ts";
 
@@ -24,7 +24,7 @@ export interface HeaderOptions extends NamedProducer, PartOptions {
  * The key is the broker's, or else the header `ce-partitionkey`, as with `nats` and `rabbitmq`.
  */
 export function header(options: HeaderOptions): Format {
-  warnOfNames("header: ", options, {
+  checkNames("header: ", options, {
     ...partNames,
     producer: true,
     idHeader: true,

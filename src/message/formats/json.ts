@@ -1,4 +1,4 @@
-import { warnOfNames, warnOfOption } from "../../options/known-options.ts";
+import { checkNames, warnOfOption } from "../../options/known-options.ts";
 import type { Fault } from "../check-message.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { parsePointer } from "../json-pointer.ts";
@@ -30,7 +30,7 @@ interface JsonFields extends PartOptions {
 
 /** Plain JSON documents with their id in a field. Throws `invalid-option`. */
 export function json(options: JsonOptions): Format {
-  warnOfNames("json: ", options, {
+  checkNames("json: ", options, {
     idPath: true,
     producer: true,
     producerPath: true,

@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { invalidOption } from "../../errors.ts";
 import { checkIdentity } from "../check-message.ts";
 import { printable, showValue } from "../show-value.ts";
@@ -31,7 +31,7 @@ export interface NamedProducer {
 
 /** Checks the options of a format for webhooks. Throws `invalid-option`. */
 export function checkProducerOption(format: string, options: ProducerOption): void {
-  warnOfNames(`${format}: `, options, { ...partNames, producer: true });
+  checkNames(`${format}: `, options, { ...partNames, producer: true });
   producerReader({ producer: options.producer ?? undefined });
 }
 

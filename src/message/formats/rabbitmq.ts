@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { isDate } from "node:util/types";
 import { valueText } from "./header-value.ts";
 import { fieldNames, noId } from "./no-id.ts";
@@ -22,7 +22,7 @@ const why: Why = {
  * tag changes with each delivery, and two equal payments have the same hash.
  */
 export function rabbitmq(options: NamedProducer & PartOptions = {}): Format {
-  warnOfNames("rabbitmq: ", options, { ...partNames, producer: true });
+  checkNames("rabbitmq: ", options, { ...partNames, producer: true });
   const producerOf = producerReader(options);
   return withParts(options, {
     name: "rabbitmq",

@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { percentDecoded } from "../../util/percent-decoded.ts";
 import { withFormerIdentity } from "../former-identity.ts";
 import { readJson } from "../json-document.ts";
@@ -26,7 +26,7 @@ const why: Why = {
  * The producer is the bucket, and the key is the bucket with the object.
  */
 export function s3(options?: PartOptions): Format {
-  warnOfNames("s3: ", options, partNames);
+  checkNames("s3: ", options, partNames);
   const format: Format = {
     name: "s3",
     // It is part of the id, and may be padded in another way.

@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { parsePointer } from "../json-pointer.ts";
 import { readJson } from "../json-document.ts";
 import { parseRfc3339 } from "../rfc3339.ts";
@@ -39,7 +39,7 @@ const fromQueue = whyOf(
 
 /** Messages from an SQS queue, sent directly or through SNS. */
 export function sqs(options: SqsOptions = {}): Format {
-  warnOfNames("sqs: ", options, { ...partNames, producer: true, idPath: true });
+  checkNames("sqs: ", options, { ...partNames, producer: true, idPath: true });
   const producerOf = producerReader(options);
   const { idPath } = options;
   const tokens = idPath === undefined ? undefined : parsePointer(idPath, "idPath");

@@ -1,4 +1,4 @@
-import { oneOf, warnOfNames } from "../../options/known-options.ts";
+import { oneOf, checkNames } from "../../options/known-options.ts";
 import {
   fixedSegment,
   segmentElements,
@@ -60,7 +60,7 @@ const whyOf = (unit: "interchange" | "group"): Why => ({
  * differ only in line ends are duplicates.
  */
 export function x12(options: X12Options = {}): Format {
-  warnOfNames("x12: ", options, { ...partNames, unit: true, test: true });
+  checkNames("x12: ", options, { ...partNames, unit: true, test: true });
   const unit = oneOf("unit", options.unit, ["interchange", "group"]);
   const test = oneOf("test", options.test, ["ignore", "accept"]);
   const why = whyOf(unit);

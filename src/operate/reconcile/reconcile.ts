@@ -11,7 +11,7 @@ import type { Difference, DifferenceKind } from "./difference.ts";
 import { findDifferences } from "./find-differences.ts";
 import { isWithin, shift, surveyList, type Span } from "./read-list.ts";
 import type { SentSource } from "./sent.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 
 export interface ReconcileOptions {
   /** `postgres(pool)` with the tables of the consumer. */
@@ -76,7 +76,7 @@ export interface ReconcileReport {
  * messages are compared at once, at 32 to 64 bytes each. If more differ, the list is read again.
  */
 export async function reconcile(options: ReconcileOptions, maxDigests = 1_000_000): Promise<ReconcileReport> {
-  warnOfNames("reconcile: ", options, {
+  checkNames("reconcile: ", options, {
     store: true,
     consumer: true,
     sent: true,

@@ -1,5 +1,5 @@
 import { open, stat } from "node:fs/promises";
-import { checkNames, oneOf, orWarn, warnOfNames, type OptionNames } from "../../options/known-options.ts";
+import { checkNames, oneOf, type OptionNames } from "../../options/known-options.ts";
 import { fingerprintMode, type FingerprintOptions } from "../../message/fingerprint.ts";
 import { recordsIn, type OpenFile } from "./file-records.ts";
 import { listFields, recordMessage, type SentColumns } from "./list-record.ts";
@@ -25,7 +25,7 @@ const formats = ["ids", "ndjson", "csv"] as const;
  * meantime. If a line cannot be a message, the whole file is refused, with the number of the line.
  */
 export function sentFile(path: string, options: SentFileOptions = {}): SentSource {
-  warnOfNames("sentFile: ", options, {
+  checkNames("sentFile: ", options, {
     producer: true,
     tenant: true,
     format: true,
@@ -35,7 +35,7 @@ export function sentFile(path: string, options: SentFileOptions = {}): SentSourc
   const { columns = {} } = options;
   const known = Object.fromEntries(listFields.map((field) => [field, true])) as OptionNames<SentColumns>;
   checkNames("columns.", columns, known);
-  const format = options.format && orWarn(() => oneOf("format", options.format, formats), "ids");
+  const format = options.format && oneOf("format", options.format, formats);
   const mode = fingerprintMode(options.fingerprint);
 
   async function* read(file: OpenFile): AsyncGenerator<SentMessage[]> {

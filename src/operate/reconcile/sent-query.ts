@@ -9,7 +9,7 @@ import type { Store } from "../../store/store.ts";
 import { refused, sentMessage, type SentFields } from "./sent-fields.ts";
 import type { SentDefaults, SentMessage, SentReading, SentSource, TimeRange } from "./sent.ts";
 import { tuned } from "../../util/tuning.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { ignoredDigestSql, ignoredVersion } from "../../store/ledger/ignored.ts";
 
 export interface SentQueryOptions extends SentDefaults {
@@ -52,7 +52,7 @@ ${query}
  * `where sent_at >= $1 and sent_at < $2`. It runs in a read-only transaction, which sees one state of the database until the comparison ends.
  */
 export function sentQuery(pool: unknown, query: string, options: SentQueryOptions = {}): SentSource {
-  warnOfNames("sentQuery: ", options, { name: true, fingerprint: true, producer: true, tenant: true });
+  checkNames("sentQuery: ", options, { name: true, fingerprint: true, producer: true, tenant: true });
   if (typeof query !== "string" || query.trim() === "") {
     throw invalidOption(`query must be a select statement; got ${showValue(query)}.`);
   }
@@ -90,7 +90,7 @@ select message_id as id, producer, tenant, to_json(processed_at)#>>'{}' as time,
  * database. The time of a message is when it was applied there.
  */
 export function sentInbox(store: Store, options: SentInboxOptions): SentSource {
-  warnOfNames("sentInbox: ", options, { consumer: true, producer: true });
+  checkNames("sentInbox: ", options, { consumer: true, producer: true });
   const { consumer, producer } = options;
   return fromRows({
     name: `inbox of ${consumer}`,

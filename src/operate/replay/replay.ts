@@ -41,7 +41,7 @@ import { ReplayCounter, type ReplayCounts } from "./replay-counts.ts";
 import { openForPlan, type ReplaySource } from "./replay-source.ts";
 import { survey } from "./survey.ts";
 import { wrappedSource } from "./wrapped-source.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 
 export interface ReplayOptions extends Decider {
   /** `postgres(pool)`. */
@@ -109,7 +109,7 @@ const noteEveryMs = 1_000;
  * or `source-failed`.
  */
 export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
-  warnOfNames("replay: ", options, {
+  checkNames("replay: ", options, {
     store: true,
     policy: true,
     source: true,

@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { InboxError, invalidOption } from "../../errors.ts";
 import { checkConsumer } from "../../message/check-name.ts";
 import { showValue } from "../../message/show-value.ts";
@@ -37,7 +37,7 @@ export const shortfallOf = ({ missing, stored, overruled }: Succession): number 
  * `not-caught-up`, with `consumer-retired` if it is retired already, and with `decision-needs` without who and why.
  */
 export async function retire(store: Store, options: RetireOptions): Promise<Succession> {
-  warnOfNames("retire: ", options, {
+  checkNames("retire: ", options, {
     consumer: true,
     successor: true,
     allowMissing: true,

@@ -3,7 +3,7 @@ import type { BrokerFacts } from "../../brokers/broker-facts.ts";
 import { forDuration, maxDurationMs, showDuration } from "../../util/duration.ts";
 import type { LedgerCost } from "../../store/retention/measure-ledger.ts";
 import { scenariosOf, type DeclaredFacts, type Scenario } from "./scenarios.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 
 export interface RetentionFacts {
   /** Everything that the consumer reads from. */
@@ -46,8 +46,8 @@ const dayMs = 86_400_000;
  */
 export function retentionPlan(facts: RetentionFacts): RetentionPlan {
   const { brokers, declared = {}, measured, marginMs = dayMs } = facts;
-  warnOfNames("retentionPlan: ", facts, { brokers: true, declared: true, measured: true, marginMs: true });
-  warnOfNames("declared.", declared, {
+  checkNames("retentionPlan: ", facts, { brokers: true, declared: true, measured: true, marginMs: true });
+  checkNames("declared.", declared, {
     longestOutageMs: true,
     maxRewindMs: true,
     maxRedriveMs: true,

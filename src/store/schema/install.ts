@@ -11,7 +11,7 @@ import { thisRelease, type Release } from "./release.ts";
 import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema, schemaFlag } from "./schema-name.ts";
 import { migrationScript, type ScriptOptions } from "./script.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 
 /** Where to install, and for whom. */
 export interface MigrateOptions {
@@ -183,7 +183,7 @@ async function convert(
 
 /** Creates or updates the inbox's tables through your own pool: a `pg` Pool or a `postgres` client. */
 export function migrate(pool: unknown, options: MigrateOptions = {}): Promise<MigrateResult> {
-  warnOfNames("migrate: ", options, { schema: true, role: true, connectTimeoutMs: true, onProgress: true });
+  checkNames("migrate: ", options, { schema: true, role: true, connectTimeoutMs: true, onProgress: true });
   return migrateSchema(driverFor(pool), options);
 }
 

@@ -1,0 +1,64 @@
+// Each options object has one table of rules. It lists the names that exist, and says which values each takes.
+import { refuseOption } from "../message/refuse-option.ts";
+import { refuseUnknownNames } from "./unknown-names.ts";
+
+/** Checks the value of one option. Throws `invalid-option`. */
+export interface Rule {
+  (value: unknown, field: string): void;
+  /** Whether it also gets `undefined`. */
+  readonly isRequired?: boolean;
+}
+
+/** The rules of all options of a type. The compiler checks that none is missing. */
+export type OptionRules<Options> = { readonly [Name in keyof Options as Name & string]-?: Rule };
+
+/**
+ * Throws `invalid-option` unless it gets an object whose options all exist and follow their rules. `path` stands before the names, such
+ * as `retry.` or `kafka: `. An option that is `undefined` counts as missing.
+ */
+export function checkOptions<Options extends object>(
+  path: string,
+  options: Options,
+  rules: NoInfer<OptionRules<Options>>,
+): void {
+  refuseUnknownNames(path, options, rules);
+  for (const [name, rule] of Object.entries<Rule>(rules)) {
+    const value = (options as Record<string, unknown>)[name];
+    if (value !== undefined || rule.isRequired === true) rule(value, path + name);
+  }
+}
+
+/** Makes a rule. `what` completes "… must be", as in `a list of names`. */
+export const mustBe =
+  (what: string, holds: (value: unknown) => boolean): Rule =>
+  (value, field) => {
+    if (!holds(value)) refuseOption(`${field} must be ${what}`, value);
+  };
+
+/** The same rule for an option that must be given. */
+export const required = (rule: Rule): Rule =>
+  Object.assign((value: unknown, field: string) => rule(value, field), { isRequired: true });
+
+/** For an option that takes any value, or that is checked where it is read, such as a client or a secret. */
+export const anything: Rule = () => undefined;
+
+export const aFlag: Rule = mustBe("true or false", (value) => typeof value === "boolean");
+
+export const aFunction: Rule = mustBe("a function", (value) => typeof value === "function");
+
+export const aText: Rule = mustBe("a text", (value) => typeof value === "string");
+
+export const aWholeNumber = (least: number, most: number): Rule =>
+  mustBe(
+    `a whole number from ${least} to ${most}`,
+    (value) => Number.isInteger(value) && (value as number) >= least && (value as number) <= most,
+  );
+
+export const anyOf = (...allowed: readonly string[]): Rule =>
+  mustBe(`one of ${allowed.join(", ")}`, (value) => allowed.includes(value as string));
+
+/** For an option that is an object of options itself. */
+export const anObjectWith =
+  <Options extends object>(rules: OptionRules<Options>): Rule =>
+  (value, field) =>
+    checkOptions<Options>(`${field}.`, value as Options, rules);

@@ -1,0 +1,52 @@
+import { invalidOption } from "../errors.ts";
+import { refuseOption } from "../message/refuse-option.ts";
+import { showValue } from "../message/show-value.ts";
+
+/** Options that decide which messages count as the same. If one was lost to a typing error, mending that changes the ids. */
+const decidesIdentity = /^(?:identity|id[A-Z].*|producer(?:Path)?|tenant.*|period|unit)$/;
+
+const changesIds = "If messages were applied without it, adding it makes their copies new.";
+
+/** Only a few formats have these options. The others have `tenantFrom`. */
+const tenantPlaces = new Map([
+  ["tenantPath", "path"],
+  ["tenantHeader", "header"],
+]);
+
+/** Throws `invalid-option` unless `options` is an object with only the names of `known`. The error suggests the nearest name. */
+export function refuseUnknownNames(path: string, options: unknown, known: object): void {
+  if (typeof options !== "object" || options === null)
+    refuseOption(`${path.replace(/\W+$/, "") || "This call"} needs an object of options`, options);
+  for (const [name, value] of Object.entries(options))
+    if (value !== undefined && !Object.hasOwn(known, name))
+      throw invalidOption(
+        `There is no option ${path}${showValue(name).slice(1, -1)}. ${advice(name, known)}`,
+      );
+}
+
+function advice(name: string, known: object): string {
+  const place = Object.hasOwn(known, "tenantFrom") ? tenantPlaces.get(name) : undefined;
+  if (place !== undefined) return `Did you mean tenantFrom: { ${place} }? ${changesIds}`;
+  const { nearest, edits } = Object.keys(known)
+    .map((nearest) => ({ nearest, edits: editsBetween(name.slice(0, 64), nearest) }))
+    .reduce((best, other) => (other.edits < best.edits ? other : best), { nearest: "", edits: Infinity });
+  const question = `Did you mean ${nearest}?`;
+  return edits <= 2 && decidesIdentity.test(nearest)
+    ? `${question} It decides the ids. ${changesIds}`
+    : question;
+}
+
+/** How many letters must be added, removed or changed to turn one word into the other, ignoring case. */
+function editsBetween(a: string, b: string): number {
+  const [from, to] = [a.toLowerCase(), b.toLowerCase()];
+  let row = Array.from({ length: to.length + 1 }, (_, i) => i);
+  for (let i = 1; i <= from.length; i++) {
+    const next = [i];
+    for (let j = 1; j <= to.length; j++) {
+      const change = row[j - 1]! + (from[i - 1] === to[j - 1] ? 0 : 1);
+      next.push(Math.min(change, row[j]! + 1, next[j - 1]! + 1));
+    }
+    row = next;
+  }
+  return row[to.length]!;
+}
