@@ -2,7 +2,7 @@ import type pg from "pg";
 import { readEffect } from "../../src/outbox/check-effect.ts";
 import type { EffectInput } from "../../src/outbox/effect.ts";
 import type { Outbox } from "../../src/outbox/outbox.ts";
-import { testOutbox } from "../support/outbox.ts";
+import { testOutbox as outboxOver } from "../support/outbox.ts";
 import { bundleStatement } from "../../src/store/effects/bundle.ts";
 import { postgres, type PostgresOptions } from "../../src/store/postgres.ts";
 import type { Store } from "../../src/store/store.ts";
@@ -43,7 +43,7 @@ export async function testOutbox(
   return {
     ...database,
     store,
-    outbox: testOutbox({ store, producer: "orders" }),
+    outbox: outboxOver({ store, producer: "orders" }),
     commit: (work) => inTransaction(pool, work),
     async waiting() {
       const { rows } = await pool.query<{ id: string }>(
