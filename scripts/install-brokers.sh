@@ -38,14 +38,6 @@ install_confluent() {
   link confluent "$confluent"
 }
 
-install_platformatic() {
-  if [ ! -d "$kept/platformatic" ]; then
-    npm install --prefix "$work/platformatic" --no-audit --no-fund --engine-strict=false @platformatic/kafka@2.12
-    mv "$work/platformatic" "$kept/platformatic"
-  fi
-  link platformatic "$kept/platformatic"
-}
-
 # Google's server for tests of Pub/Sub. Its name changes with its source.
 install_pubsub() {
   local server=test/support/services/pubsub-server pubsub
@@ -66,9 +58,9 @@ link() {
   ln -s "$2" ".cache/$1"
 }
 
-# Side by side: two of them mostly download, and two mostly compile.
+# Side by side: one of them mostly downloads, and two mostly compile.
 installs=()
-for part in confluent pubsub kafka platformatic; do
+for part in confluent pubsub kafka; do
   "install_$part" &
   installs+=($!)
 done

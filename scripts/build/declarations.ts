@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
-import { readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { entryPoints } from "../entry-points.ts";
 import { usedDeclarations } from "./used-declarations.ts";
@@ -9,8 +10,7 @@ import { usedDeclarations } from "./used-declarations.ts";
  * The declarations of the ES modules only point to them.
  */
 export function declarationFiles(root: string): Map<string, string> {
-  const all = join(root, ".cache", "types");
-  rmSync(all, { recursive: true, force: true });
+  const all = mkdtempSync(join(tmpdir(), "inbox-types-"));
   const compiler = join(root, "node_modules/typescript/bin/tsc");
   execFileSync(process.execPath, [compiler, "-p", "tsconfig.build.json", "--noCheck", "--outDir", all], {
     cwd: root,
@@ -20,6 +20,7 @@ export function declarationFiles(root: string): Map<string, string> {
   const used = usedDeclarations(Object.values(entryPoints).map(stem), (file) =>
     readFileSync(join(all, `${file}.d.ts`), "utf8"),
   );
+  rmSync(all, { recursive: true });
   const files = new Map([...used].map(([file, text]) => [`cjs/types/${file}.d.ts`, text]));
   for (const [file, text] of used) {
     if (!isTwice(file)) continue;

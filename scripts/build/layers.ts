@@ -18,7 +18,7 @@ const layers = [
   "src/store/schema/install.ts",
   "src/inbox/attempt/attempt.ts",
   "src/inbox/worker/worker.ts",
-  "src/inbox/build-inbox.ts",
+  "src/inbox/route-engine.ts",
   "src/operate/admin.ts",
   "src/consumer/define-consumer.ts",
 ];
