@@ -1,4 +1,3 @@
-import { checkNames, type OptionNames } from "../options/known-options.ts";
 import { isUint8Array } from "node:util/types";
 import { InboxError } from "../errors.ts";
 import { checkContent, checkIdentity, storableKey } from "../message/check-message.ts";
@@ -6,18 +5,20 @@ import { isName } from "../message/check-name.ts";
 import { computeFingerprint } from "../message/fingerprint.ts";
 import { maxConsumerBytes } from "../message/limits.ts";
 import { showValue } from "../message/show-value.ts";
+import { refuseUnknownNames } from "../options/unknown-names.ts";
 import type { EffectAddress } from "../store/effects/cancel.ts";
 import type { AskedEffect, NewEffect } from "../store/effects/effect.ts";
 import { effectDigest, isDerivedEffectId } from "./effect-id.ts";
 import type { EffectInput, EffectTarget } from "./effect.ts";
 import { jsonText, type NotJsonError } from "./json-text.ts";
+import { warnOfFields } from "./warn-of-fields.ts";
 
 /** A hundred years. */
 const longestMs = 3_155_760_000_000;
 
 const noHeaders: Readonly<Record<string, string>> = {};
 
-const fields: OptionNames<EffectInput> = {
+const fields: Record<keyof EffectInput, true> = {
   id: true,
   destination: true,
   payload: true,
@@ -54,7 +55,8 @@ export function readEffect(
   if (typeof input !== "object" || input === null) {
     throw invalid(undefined, `An effect must be an object, not ${showValue(input)}.`);
   }
-  const { destination, key, type, time, tenant, delayMs, lifetimeMs } = checkNames("send: ", input, fields);
+  warnOfFields("send: ", input, fields);
+  const { destination, key, type, time, tenant, delayMs, lifetimeMs } = input;
   const { payload, headers: own } = bodyOf(id, input);
   const headers = added === undefined ? (own ?? noHeaders) : { ...added, ...own };
   checkDestination(id, destination);
@@ -95,7 +97,7 @@ export function newEffect(asked: AskedEffect): NewEffect {
 /** Checks the name of an effect to cancel. `own`: the default producer. Throws `invalid-effect` or `invalid-option`. */
 export function checkTarget(own: string | undefined, target: EffectTarget): EffectAddress {
   // With a misspelt tenant, it would be another effect.
-  checkNames("cancel: ", target, targetFields);
+  refuseUnknownNames("cancel: ", target, targetFields);
   const { destination, id, tenant = "", producer = own } = target;
   const fault = isName(destination, maxConsumerBytes)
     ? checkIdentity({ tenant, producer, id })?.text.replace("The message has", "It has")

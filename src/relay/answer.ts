@@ -1,6 +1,6 @@
 import { ignore } from "../errors.ts";
-import { checkNames } from "../options/known-options.ts";
-import { wholeNumber } from "../options/whole-number.ts";
+import { aWholeNumber } from "../options/option-rules.ts";
+import { warnOfFields } from "../outbox/warn-of-fields.ts";
 
 // The same for every copy of this package in a process, so that their answers are recognized.
 const mark: unique symbol = Symbol.for("transactional-inbox.destination-answer") as never;
@@ -43,15 +43,15 @@ export interface Refused {
 /** What a destination answers for one effect. */
 export type Answer = Sent | Again | Refused;
 
-const longestPauseMs = 7 * 86_400_000;
-const highestStatus = 999_999;
+const checkPause = aWholeNumber(0, 7 * 86_400_000);
+const checkStatus = aWholeNumber(0, 999_999);
 
 /** Throws `invalid-option` for a number that cannot be stored. Inside `deliver` this is a failed attempt. */
 function checkNumbers<Kind extends Answer>(answer: Kind): Kind {
   const { status, pauseMs = 0, afterMs = 0 } = answer as Partial<Again>;
-  wholeNumber("status", status, 0, 0, highestStatus);
-  wholeNumber("pauseMs", Math.max(0, Math.round(pauseMs)), 0, 0, longestPauseMs);
-  wholeNumber("afterMs", Math.max(0, Math.round(afterMs)), 0, 0, longestPauseMs);
+  checkStatus(status ?? 0, "status");
+  checkPause(Math.max(0, Math.round(pauseMs)), "pauseMs");
+  checkPause(Math.max(0, Math.round(afterMs)), "afterMs");
   // A time that has passed asks for no wait, so the usual delays apply.
   return {
     ...answer,
@@ -79,25 +79,23 @@ const blamesEffect = Symbol.for("transactional-inbox.stated-fault");
 /** Whether the answer says itself that the effect is at fault, which is also the default. */
 export const statesOwnFault = (answer: Again): boolean => blamesEffect in answer;
 
+const againFields = { ambiguous: true, fault: true, pauseMs: true, afterMs: true, status: true };
+
 /**
  * Send the effect again later. By default the effect is at fault, and certainly did not arrive. To report an outage,
  * pass `{ fault: "destination", ambiguous: true }`.
  */
-export const again = (error: unknown, how: Partial<Omit<Again, typeof mark | "error">> = {}): Again =>
-  checkNumbers({
+export function again(error: unknown, how: Partial<Omit<Again, typeof mark | "error">> = {}): Again {
+  warnOfFields("again: ", how, againFields);
+  return checkNumbers({
     [mark]: "again",
     error,
     ambiguous: false,
     fault: "effect",
     ...(how?.fault === "effect" && { [blamesEffect]: true }),
-    ...checkNames("again: ", how, {
-      ambiguous: true,
-      fault: true,
-      pauseMs: true,
-      afterMs: true,
-      status: true,
-    }),
+    ...how,
   });
+}
 
 const inDoubt = Symbol("the result is not an answer");
 const saidFailed = Symbol("the destination reported a failure");
@@ -124,14 +122,12 @@ export const refused = (error: unknown, status?: number): Refused =>
 /** An attempt that may have arrived, and that must not be repeated until someone decides. */
 export interface Doubtful extends Refused {
   readonly [inDoubt]: true;
-  /** It is kept with the attempt. */
-  readonly result?: unknown;
   /** Whether later effects with the same key go on, whatever `afterRefusal` says. */
   readonly goesOn?: boolean;
 }
 
 /** The function's result does not say whether the effect was sent. The effect goes to quarantine. */
-export const doubtful = (why: string, more: Pick<Doubtful, "result" | "goesOn"> = {}): Doubtful => ({
+export const doubtful = (why: string, more: Pick<Doubtful, "goesOn"> = {}): Doubtful => ({
   ...refused(`The effect may have arrived. ${why}`),
   ...more,
   [inDoubt]: true,

@@ -1,7 +1,5 @@
 import { invalidOption } from "../errors.ts";
-import { checkNames } from "../options/known-options.ts";
-import { wholeNumber } from "../options/whole-number.ts";
-import type { Rate } from "../store/effects/ration.ts";
+import { aWholeNumber, checkOptions, type OptionRules, type Rule } from "../options/option-rules.ts";
 
 /**
  * How many effects all relays together may send to a destination. Each attempt counts. Give `max`, `maxPerTenant` or
@@ -34,16 +32,16 @@ export interface RateLimit {
   readonly perMs?: number | undefined;
 }
 
-/** Checks a rate limit. Throws `invalid-option`. */
-export function checkRateLimit(given: RateLimit): Rate {
-  checkNames("rateLimit.", given, { max: true, maxPerTenant: true, perMs: true });
-  const [max, maxPerTenant] = (["max", "maxPerTenant"] as const).map((name) =>
-    given[name] === undefined
-      ? undefined
-      : wholeNumber(`rateLimit.${name}`, given[name], 1, 1, 1_000_000_000),
-  );
-  if (max === undefined && maxPerTenant === undefined)
-    throw invalidOption("rateLimit needs max or maxPerTenant.");
-  const perMs = wholeNumber("rateLimit.perMs", given.perMs, 1_000, 1_000, 31 * 86_400_000);
-  return { max, maxPerTenant, perMs };
-}
+const rateLimitRules: OptionRules<RateLimit> = {
+  max: aWholeNumber(1, 1_000_000_000),
+  maxPerTenant: aWholeNumber(1, 1_000_000_000),
+  perMs: aWholeNumber(1_000, 31 * 86_400_000),
+};
+
+/** The rule of the option `rateLimit`. */
+export const aRateLimit: Rule = (value, field) => {
+  const limit = value as RateLimit;
+  checkOptions(`${field}.`, limit, rateLimitRules);
+  if ((limit.max ?? limit.maxPerTenant) === undefined)
+    throw invalidOption(`${field} needs max or maxPerTenant.`);
+};

@@ -17,7 +17,6 @@ import { inTurns } from "../util/in-turns.ts";
 import { tuned, tuning } from "../util/tuning.ts";
 import type { RelayOptions } from "./create-relay.ts";
 import { reportRegularly, withProblem, type DestinationHealth } from "./destination-health.ts";
-import { readingOf, type Reading } from "./destination-settings.ts";
 import type { Destination } from "./destination.ts";
 import { LastLooks } from "./last-looks.ts";
 import type { RelayLimits } from "./limits.ts";
@@ -57,7 +56,6 @@ const schemasAtOnce = 4;
  */
 export class RelayOnce {
   readonly #parts: RelayOnceParts;
-  readonly #reading: Reading;
   #shared: readonly SharedDestination[] = [];
   #calls = 0;
   #closing: Promise<unknown> = Promise.resolve();
@@ -65,7 +63,6 @@ export class RelayOnce {
 
   constructor(parts: RelayOnceParts) {
     this.#parts = parts;
-    this.#reading = readingOf(parts.options);
   }
 
   /** How each destination did in the last call, if that call had effects. */
@@ -85,7 +82,7 @@ export class RelayOnce {
     const { options, stores, limits } = this.#parts;
     if (this.#calls++ === 0)
       this.#shared = Object.entries(options.destinations).map(([name, given]) =>
-        shareDestination(name, given, this.#reading),
+        shareDestination(name, given),
       );
     const destinations: Record<string, Destination> = {};
     const asked = new Map(this.#shared.map(({ name }) => [name, { until: 0 }]));

@@ -9,7 +9,7 @@ import { destinationQueue, relayQueue } from "../store/queue/queue-name.ts";
 import { onlyPauses, reportDestinations, type ReportAnswer } from "../store/workers/report.ts";
 import type { RelayOptions } from "./create-relay.ts";
 import { withProblem, type DestinationHealth } from "./destination-health.ts";
-import { destinationSettings, readingOf } from "./destination-settings.ts";
+import { destinationSettings } from "./destination-settings.ts";
 import { DestinationWorker } from "./destination-worker.ts";
 import type { RelayLimits } from "./limits.ts";
 import { PollPace } from "./poll-pace.ts";
@@ -58,9 +58,8 @@ export function relayParts(
   });
   const home = isSchemaStores(options.store) ? options.store.home : store;
   const context: RelayContext = { store, home, guard, watch, pace, leaseMs, limits, log, asked };
-  const reading = readingOf(options);
   const workers = names.map(
-    (name) => new DestinationWorker(destinationSettings(name, options.destinations[name]!, reading), context),
+    (name) => new DestinationWorker(destinationSettings(name, options.destinations[name]!), context),
   );
   const health: RelayParts["health"] = () =>
     Object.fromEntries(workers.map((worker) => [worker.name, healthOf(worker, watch)]));

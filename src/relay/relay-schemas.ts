@@ -10,7 +10,6 @@ import type { Store } from "../store/store.ts";
 import { within } from "../util/within.ts";
 import type { Relay, RelayOptions } from "./create-relay.ts";
 import { withProblem } from "./destination-health.ts";
-import { readingOf } from "./destination-settings.ts";
 import { watchLiftedPauses } from "./lifted-pauses.ts";
 import type { RelayLimits } from "./limits.ts";
 import { relayLife } from "./relay-life.ts";
@@ -27,9 +26,8 @@ const lastAnswersMs = 2_000;
 /** Sends the effects of many schemas. One poller finds those that have any. */
 export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores: SchemaStores): Relay {
   const log = createLog(options.logger, stores.home.sealer.seals);
-  const reading = readingOf(options);
   const shared = Object.entries(options.destinations ?? {}).map(([name, given]) =>
-    shareDestination(name, given, reading),
+    shareDestination(name, given),
   );
   const destinations = Object.fromEntries(shared.map(({ name, destination }) => [name, destination]));
   const asked = new Map(shared.map(({ name }) => [name, { until: 0 }]));

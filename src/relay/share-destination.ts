@@ -1,5 +1,5 @@
 import { Permits } from "../util/permits.ts";
-import { destinationSettings, sharedCalls, type MaybeShared, type Reading } from "./destination-settings.ts";
+import { destinationSettings, sharedCalls, type MaybeShared } from "./destination-settings.ts";
 import type { DeliverFunction, DeliveryContext, Destination } from "./destination.ts";
 
 /** One destination for the relays of all schemas: it is opened once, and their calls count together for its `concurrency`. */
@@ -11,12 +11,8 @@ export interface SharedDestination {
   close(): Promise<void>;
 }
 
-export function shareDestination(
-  name: string,
-  given: Destination | DeliverFunction,
-  reading: Reading,
-): SharedDestination {
-  const settings = destinationSettings(name, given, reading);
+export function shareDestination(name: string, given: Destination | DeliverFunction): SharedDestination {
+  const settings = destinationSettings(name, given);
   const { destination: real, batches, concurrency, maxBatch, timeoutMs, afterRefusal } = settings;
   const calls = new Permits(concurrency);
   let opening: Promise<void> | undefined;

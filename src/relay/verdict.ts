@@ -66,7 +66,6 @@ export function verdictOf(
       outcome: "ambiguous",
       code: "destination-unclear",
       error: failed.error,
-      result: resultText(answer.result),
       holdsKey: quarantined.holdsKey && answer.goesOn !== true,
     };
   if (isRefused(answer)) return { ...quarantined, outcome: "rejected", code: "destination-refused" };

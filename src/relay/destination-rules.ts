@@ -1,0 +1,13 @@
+import { anyOf, anything, aWholeNumber, type OptionRules } from "../options/option-rules.ts";
+import type { DeliveryOptions } from "./destination.ts";
+import { aRateLimit } from "./rate-limit.ts";
+
+/** The rules of the options that every destination has. */
+export const destinationRules: OptionRules<DeliveryOptions> = {
+  concurrency: aWholeNumber(1, 1_000),
+  maxBatch: aWholeNumber(1, 10_000),
+  timeoutMs: aWholeNumber(1, 86_400_000),
+  retry: anything,
+  afterRefusal: anyOf("wait", "go-on"),
+  rateLimit: aRateLimit,
+};

@@ -1,0 +1,58 @@
+import { invalidOption } from "../errors.ts";
+import { schemes } from "../message/senders/older-names.ts";
+import {
+  aFlag,
+  aFunction,
+  anObjectWith,
+  anyOf,
+  anything,
+  aText,
+  aWholeNumber,
+  checkOptions,
+  mustBe,
+  required,
+  type OptionRules,
+  type Rule,
+} from "../options/option-rules.ts";
+import type { As4Answers, WebhookOptions } from "./http-options.ts";
+import type { SchemeOptions } from "./verify/verify.ts";
+
+const dayMs = 86_400_000;
+
+/** The rule of `toleranceMs`, for a scheme and for a sender. */
+export const aTolerance: Rule = mustBe(
+  "a number of milliseconds, 0 or more",
+  (value) => Number.isFinite(value) && (value as number) >= 0,
+);
+
+const schemeRules: OptionRules<SchemeOptions> = {
+  scheme: required(anyOf(...Object.keys(schemes))),
+  // It may be missing until the route starts.
+  secret: anything,
+  toleranceMs: aTolerance,
+};
+
+const aCheck: Rule = (value, field) => {
+  if (value === false || typeof value === "function") return;
+  // The value is not shown, because it may be the secret.
+  if (typeof value !== "object" || value === null || Array.isArray(value))
+    throw invalidOption(`${field} must be { scheme, secret }, a function, or false.`);
+  checkOptions(`${field}.`, value as SchemeOptions, schemeRules);
+};
+
+/** The rules of the options that a route's `webhook` passes on to its receiver. None of them needs a secret. */
+export const webhookRules: OptionRules<WebhookOptions> = {
+  verify: aCheck,
+  principal: aFunction,
+  keepFailed: aFlag,
+  storeAfterMs: aWholeNumber(1, dayMs),
+  settledStatus: aWholeNumber(200, 299),
+  maxBodyBytes: aWholeNumber(1, 1_073_741_824),
+  bodyTimeoutMs: aWholeNumber(1, dayMs),
+  maxAnswerBytes: aWholeNumber(0, 67_108_864),
+  secretHeaders: mustBe(
+    "a list of names of headers",
+    (value) => Array.isArray(value) && value.every((name) => typeof name === "string"),
+  ),
+  as4: anObjectWith<As4Answers>({ domain: aText, sign: aFunction }),
+};
