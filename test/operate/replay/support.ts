@@ -2,17 +2,43 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
-import { testInbox, type TestInbox } from "../../inbox/support.ts";
-import { replay, type Replay, type ReplayOptions } from "../../../src/replay.ts";
+import { testInbox, usualOptions, type TestInbox } from "../../inbox/support.ts";
+import { defineConsumer, type ConsumerChanges } from "../../../src/index.ts";
+import {
+  planReplay,
+  projection,
+  replay,
+  replayFile,
+  type ForSource,
+  type Replay,
+  type ReplayHandler,
+  type ReplayPlan,
+  type ReplayPolicy,
+  type ReplaySource,
+  type RouteReplayOptions,
+  type RouteReplayPlanOptions,
+} from "../../../src/replay.ts";
+import type { Format } from "../../../src/message/formats/format.ts";
 import { json } from "../../../src/message/formats/json.ts";
-import { replayFile, type ReplaySource } from "../../../src/operate/replay/replay-source.ts";
 import type { MessageInput } from "../../../src/message/message.ts";
+import { keepLog } from "../../support/log.ts";
+
+/** What a test may change about the consumer that it replays. */
+interface Declaring {
+  /** The route's format. Default: that of payments. */
+  readonly format?: Format | undefined;
+  readonly changes?: ConsumerChanges | undefined;
+}
+
+type Given<Options> = Partial<Options> & Pick<RouteReplayOptions, "policy" | "source"> & Declaring;
 
 export interface TestReplay extends TestInbox {
   /** Writes lines, and returns them as a replay's source. */
-  readonly lines: (name: string, messages: readonly Payment[]) => ReplaySource;
+  readonly lines: (name: string, messages: readonly Payment[]) => (route: ForSource) => ReplaySource;
   readonly path: (name: string) => string;
-  readonly replay: (options: Partial<ReplayOptions> & Pick<ReplayOptions, "policy" | "source">) => Replay;
+  /** Replays the route `events` of the policy's original consumer. */
+  readonly replay: (options: Given<RouteReplayOptions>) => Replay;
+  readonly plan: (options: Given<RouteReplayPlanOptions>) => Promise<ReplayPlan>;
   /** A column of a table, by its name. */
   readonly column: <Value>(sql: string) => Promise<readonly Value[]>;
 }
@@ -45,11 +71,25 @@ export const why = { by: "ann", why: "the sums were wrong" };
 /** An inbox of the consumer `accounting`, and replays over the same tables. */
 export async function testReplay(t: Scope): Promise<TestReplay> {
   const inbox = await testInbox(t);
-  const { pool, store } = inbox;
+  const { pool, schema } = inbox;
   await pool.query("create table done (consumer text, message_id text)");
   const directory = mkdtempSync(join(tmpdir(), "inbox-replay-"));
   onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
   const path = (name: string): string => join(directory, name);
+  function routeOf(name: string, handler: ReplayHandler, { format = paymentFormat, changes }: Declaring) {
+    const { retry, maxTransactionMs } = usualOptions;
+    const consumer = defineConsumer({
+      name,
+      pool,
+      schema,
+      retry,
+      maxTransactionMs,
+      logger: keepLog().logger,
+      routes: { events: { format, handler: handler as () => undefined } },
+    }).with(changes ?? {});
+    onTestEnd(t, () => consumer.close());
+    return { consumer, route: "events" as const };
+  }
   return {
     ...inbox,
     path,
@@ -57,7 +97,18 @@ export async function testReplay(t: Scope): Promise<TestReplay> {
       writeFileSync(path(name), messages.map((one) => `${lineOf(one)}\n`).join(""));
       return fileOf(path(name));
     },
-    replay: (options) => replay({ store, handler: record(String(options.policy?.kind)), ...why, ...options }),
+    replay({ format, changes, handler, ...options }) {
+      const own = handler ?? record(String(options.policy?.kind));
+      const { name, isOriginal } = declaredFor(options.policy);
+      const route = routeOf(name, own, { format, changes });
+      return replay({ ...route, handler: isOriginal ? own : undefined, ...why, ...options });
+    },
+    plan({ format, changes, ...options }) {
+      return planReplay({
+        ...routeOf(declaredFor(options.policy).name, () => undefined, { format, changes }),
+        ...options,
+      });
+    },
     async column(sql) {
       const { rows } = await pool.query({ text: sql, rowMode: "array" });
       return (rows as unknown[][]).map(([value]) => value) as never;
@@ -65,12 +116,23 @@ export async function testReplay(t: Scope): Promise<TestReplay> {
   };
 }
 
-export const fileOf = (from: string): ReplaySource =>
-  replayFile({ from, identity: json({ idPath: "/id", producer: "shop", keyPath: "/account" }) });
+/** The first version of a projection has no original, so it is declared itself. */
+function declaredFor(policy: ReplayPolicy | undefined): { name: string; isOriginal: boolean } {
+  if (policy?.kind !== "projection" || policy.of !== undefined)
+    return { name: policy?.of ?? "accounting", isOriginal: true };
+  return { name: projection(policy.name, Math.max(1, policy.version - 1)), isOriginal: policy.version > 1 };
+}
+
+export const paymentFormat: Format = json({ idPath: "/id", producer: "shop", keyPath: "/account" });
+
+export const fileOf =
+  (from: string) =>
+  (route: ForSource): ReplaySource =>
+    replayFile({ ...route, from });
 
 /** Writes one row a call. */
 export const record =
-  (consumer: string): ReplayOptions["handler"] =>
+  (consumer: string): ReplayHandler =>
   async ({ id }, { tx }) => {
     await tx.query("insert into done (consumer, message_id) values ($1, $2)", [consumer, id]);
   };
