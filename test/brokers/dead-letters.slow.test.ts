@@ -5,7 +5,7 @@ import test, { type TestContext } from "node:test";
 import { GetQueueAttributesCommand, ReceiveMessageCommand } from "@aws-sdk/client-sqs";
 import { nanos } from "@nats-io/transport-node";
 import ts from "typescript";
-import { createAdmin, createInbox, postgres, quarantine, sql } from "../../src/index.ts";
+import { createAdmin, postgres, quarantine, sql } from "../../src/index.ts";
 import {
   confluentDirectory,
   confluentFor,
@@ -14,6 +14,7 @@ import {
 } from "../support/services/confluent.ts";
 import { service } from "../support/services/service.ts";
 import { onTestEnd } from "../support/cleanup.ts";
+import { TestRoute } from "../support/route.ts";
 import { until } from "../support/wait.ts";
 import type { TestDatabase } from "../support/postgres.ts";
 import { exampleDatabase, runExample, stoppedAfter } from "../support/run-example.ts";
@@ -39,7 +40,7 @@ const payment = (eventId: string): string => JSON.stringify({ eventId, account: 
 async function databaseWithE1(t: TestContext): Promise<TestDatabase> {
   const database = await exampleDatabase(t);
   const { pool, schema } = database;
-  const inbox = createInbox({ store: postgres(pool, { schema }), consumer: "accounting" });
+  const inbox = new TestRoute({ store: postgres(pool, { schema }), consumer: "accounting" });
   const { outcome } = await inbox.process(
     { producer: "shop", id: "e1", payload: payment("e1") },
     () => sql`update account set balance = balance + 5 where id = 'a'`,
@@ -143,8 +144,9 @@ test("docs/sources/dead-letters.md: the NATS program applies a dead letter that 
   const database = await databaseWithE1(t);
   const store = postgres(database.pool, { schema: database.schema });
   const e2 = { producer: "shop", id: "e2", payload: payment("e2") };
-  const source = "payments";
-  await createInbox({ store, consumer: "accounting" }).process(e2, () => quarantine("not yet"), { source });
+  await new TestRoute({ store, consumer: "accounting", route: "payments" }).process(e2, () =>
+    quarantine("not yet"),
+  );
   const admin = createAdmin({ store });
   await admin.decide("retry", (await admin.listQuarantine())[0]!.id, { by: "ann", why: "mended" });
   const at = await streamAt(t, facts, { durable_name: "accounting" });

@@ -4,7 +4,6 @@ import { describe, test, type TestContext } from "node:test";
 import { ndjson } from "../../src/brokers/files/ndjson.ts";
 import { nats } from "../../src/brokers/nats/source.ts";
 import { rabbitmq } from "../../src/brokers/rabbitmq/source.ts";
-import { sqsLambda } from "../../src/brokers/sqs/lambda.ts";
 import { sqs } from "../../src/brokers/sqs/source.ts";
 import type { Source } from "../../src/inbox/source.ts";
 import { custom } from "../../src/message/formats/custom.ts";
@@ -16,6 +15,7 @@ import { until } from "../support/wait.ts";
 import { clients, quickKafka, testTopic } from "./kafka/support.ts";
 import { testStream } from "./nats/support.ts";
 import { clientOf, testQueue as rabbitmqQueue } from "./rabbitmq/support.ts";
+import { lambdaOf } from "./sqs/lambda-of.ts";
 import { testQueue as sqsQueue } from "./sqs/support.ts";
 
 const eventsOf = ({ body }: RawDelivery) =>
@@ -78,7 +78,7 @@ for (const [kind, format] of Object.entries(formats)) {
 
     test("Lambda", async (t) => {
       const at = await testInbox(t);
-      const handle = sqsLambda(at.inbox, recordEffect, { identity: format(), reportBatchItemFailures: true });
+      const handle = lambdaOf(at.inbox, recordEffect, { identity: format() });
       const eventSourceARN = "arn:aws:sqs:eu-west-1:000000000000:events";
       const Records = bodies.map((body, n) => ({
         messageId: `${n}`,

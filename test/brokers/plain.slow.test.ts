@@ -5,7 +5,6 @@ import type { Message } from "@google-cloud/pubsub";
 import { jetstreamManager } from "@nats-io/jetstream";
 import { headers as natsHeaders } from "@nats-io/transport-node";
 import { Kafka, logLevel, type KafkaMessage } from "kafkajs";
-import { Connection } from "rabbitmq-client";
 import { tracedDestination } from "../../src/opentelemetry.ts";
 import {
   kafkaDestination,
@@ -91,45 +90,41 @@ for (const [name, make] of Object.entries(producers)) {
   });
 }
 
-const clients = { amqplib: clientOf, "rabbitmq-client": (url: string) => () => new Connection(url) };
+test("in RabbitMQ, a plain message has an id only if properties set it", async (t) => {
+  const at = await rabbitmqQueue(t);
+  if (at === undefined) return;
+  const options = { client: clientOf(at.url), queue: at.queue, plain: true };
+  const usual = { headers: own, contentType: "application/json", deliveryMode: 2 };
+  for (const [properties, expected] of [
+    [{}, usual],
+    [{ messageId: "fixed" }, { ...usual, messageId: "fixed" }],
+    [({ id }: Effect) => ({ messageId: `my-${id}` }), { ...usual, messageId: "my-e1" }],
+  ] as const) {
+    await relay(t, rabbitmqDestination({ ...options, properties }));
+    const got = await at.admin.get(at.queue, { noAck: true });
+    assert.ok(got !== false);
+    assert.equal(String(got.content), body);
+    assert.deepEqual(JSON.parse(JSON.stringify(got.properties)), expected);
+  }
+});
 
-for (const [name, connect] of Object.entries(clients)) {
-  test(`${name}: a plain message has an id only if properties set it`, async (t) => {
-    const at = await rabbitmqQueue(t);
-    if (at === undefined) return;
-    const options = { client: connect(at.url), queue: at.queue, plain: true };
-    const usual = { headers: own, contentType: "application/json", deliveryMode: 2 };
-    for (const [properties, expected] of [
-      [{}, usual],
-      [{ messageId: "fixed" }, { ...usual, messageId: "fixed" }],
-      [({ id }: Effect) => ({ messageId: `my-${id}` }), { ...usual, messageId: "my-e1" }],
-    ] as const) {
-      await relay(t, rabbitmqDestination({ ...options, properties }));
-      const got = await at.admin.get(at.queue, { noAck: true });
-      assert.ok(got !== false);
-      assert.equal(String(got.content), body);
-      assert.deepEqual(JSON.parse(JSON.stringify(got.properties)), expected);
-    }
-  });
-
-  test(`${name}: of plain messages in flight, only those that no queue takes are not sent`, async (t) => {
-    const at = await rabbitmqQueue(t);
-    if (at === undefined) return;
-    const exchange = `${at.queue}-events`;
-    await at.admin.assertExchange(exchange, "headers", { autoDelete: true });
-    await at.admin.bindQueue(at.queue, exchange, "", { wanted: "yes" });
-    const destination = rabbitmqDestination({ client: connect(at.url), exchange, plain: true });
-    onTestEnd(t, () => destination.close?.());
-    const wanted = Array.from({ length: 20 }, (_, i) => (i % 2 === 0 ? "yes" : "no"));
-    const answers = await Promise.all(
-      wanted.map((one) => destination.deliver!(effectOf("there", taken({ headers: { wanted: one } })), t)),
-    );
-    assert.deepEqual(
-      answers.map(kindOf),
-      wanted.map((one) => (one === "yes" ? "sent" : "again")),
-    );
-  });
-}
+test("in RabbitMQ, of plain messages in flight, only those that no queue takes are not sent", async (t) => {
+  const at = await rabbitmqQueue(t);
+  if (at === undefined) return;
+  const exchange = `${at.queue}-events`;
+  await at.admin.assertExchange(exchange, "headers", { autoDelete: true });
+  await at.admin.bindQueue(at.queue, exchange, "", { wanted: "yes" });
+  const destination = rabbitmqDestination({ client: clientOf(at.url), exchange, plain: true });
+  onTestEnd(t, () => destination.close?.());
+  const wanted = Array.from({ length: 20 }, (_, i) => (i % 2 === 0 ? "yes" : "no"));
+  const answers = await Promise.all(
+    wanted.map((one) => destination.deliver!(effectOf("there", taken({ headers: { wanted: one } })), t)),
+  );
+  assert.deepEqual(
+    answers.map(kindOf),
+    wanted.map((one) => (one === "yes" ? "sent" : "again")),
+  );
+});
 
 test("a plain message in NATS keeps the id by which the stream drops duplicates", async (t) => {
   const at = await testStream(t);

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import { again, isSent, type Answer } from "../../src/relay/answer.ts";
 import type { Destination } from "../../src/relay/destination.ts";
 import type { Effect } from "../../src/relay/effect.ts";
@@ -7,6 +6,7 @@ import type { Source } from "../../src/inbox/source.ts";
 import { postgres } from "../../src/store/postgres.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { installInbox, testDatabase } from "../support/postgres.ts";
+import { TestRoute } from "../support/route.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { effect, startRelay, until } from "../relay/support.ts";
 
@@ -34,7 +34,7 @@ export interface RoundTrip {
 export const effectCount = 24;
 
 /**
- * Asks for effects of three keys, has each of them sent twice, as after an answer that was lost, and runs an inbox with
+ * Asks for effects of three keys, has each of them sent twice, as after an answer that was lost, and runs a route with
  * default options on the other side. Asserts that each was applied once, those of a key in their order, and that no copy
  * is a conflict. Resolves with what the handler saw, in its order.
  */
@@ -49,7 +49,7 @@ export async function roundTrip(
     `create table receipt (n bigint generated always as identity, id text unique, producer text, key text, type text,
        body text, traceparent text)`,
   );
-  const inbox = createInbox({ store: postgres(pool, { schema }), consumer: "ledger" });
+  const inbox = new TestRoute({ store: postgres(pool, { schema }), consumer: "ledger" });
   const run = inbox.run(source, async (message, { tx }) => {
     const { id, producer, key, type, headers } = message;
     await tx.query(

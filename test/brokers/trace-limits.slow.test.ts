@@ -6,7 +6,6 @@ import test, { type TestContext } from "node:test";
 import { ReceiveMessageCommand, SetQueueAttributesCommand } from "@aws-sdk/client-sqs";
 import { jetstreamManager } from "@nats-io/jetstream";
 import { headers as natsHeaders } from "@nats-io/transport-node";
-import { Connection } from "rabbitmq-client";
 import {
   httpDestination,
   kafkaDestination,
@@ -133,7 +132,6 @@ for (const [name, make] of Object.entries(producers))
 for (const [name, connect, bytes] of [
   ["amqplib", clientOf, 66_000],
   ["amqplib with small frames", (url: string) => clientOf(`${url}?frameMax=8192`), 8_100],
-  ["rabbitmq-client", (url: string) => () => new Connection(url), 8_100],
 ] as const)
   test(`${name}: baggage that does not fit is left out`, async (t) => {
     const at = await rabbitmqQueue(t);

@@ -3,7 +3,6 @@ import { test } from "node:test";
 import { edifact, x12 } from "../../src/edi.ts";
 import { formats, type formats as Formats } from "../../src/index.ts";
 import { isRejected, type RejectedMessage } from "../../src/message/message.ts";
-import { httpReceiver } from "../../src/http.ts";
 import { createItemReader } from "../../src/message/formats/read-items.ts";
 import { recordEffect, testInbox } from "../inbox/support.ts";
 
@@ -76,15 +75,11 @@ test("a few unreadable messages of a delivery are rejected one by one, many are 
 });
 
 test("a thousand payloads under one id in one request are one entry in quarantine", async (t) => {
-  const { inbox, effects, quarantined } = await testInbox(t);
-  const receiver = httpReceiver({
-    inbox,
-    identity: "cloudevents",
-    principal: () => ({ tenant: "mallory" }),
-    handler: async ({ id }, { tx }) => {
-      await tx.query("insert into applied (message_id) values ($1)", [id]);
-    },
+  const { inbox, effects, quarantined } = await testInbox(t, {
+    format: "cloudevents",
+    webhook: { principal: () => ({ tenant: "mallory" }) },
   });
+  const receiver = inbox.open(recordEffect).receiver();
   const { body, headers } = batch(Array.from({ length: 1_000 }, (_, i) => event("x", i)));
   const response = await receiver(
     new Request("http://inbox.test/", {

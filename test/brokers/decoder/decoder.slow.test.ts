@@ -3,7 +3,6 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { createItemReader } from "../../../src/message/formats/read-items.ts";
-import { sqsLambda } from "../../../src/brokers/sqs/lambda.ts";
 import { createAdmin } from "../../../src/index.ts";
 import { decodingSource } from "../../../src/inbox/run/decoding-source.ts";
 import type { Delivery, Settlement, Source } from "../../../src/inbox/source.ts";
@@ -11,7 +10,7 @@ import { custom, decoded, firstOf, type Format } from "../../../src/message/form
 import { decodeAll } from "../../../src/message/formats/undecoded.ts";
 import { isRejected } from "../../../src/message/message.ts";
 import { chosenSource } from "../../../src/operate/replay/chosen-source.ts";
-import { inferredBasis } from "../../../src/compat/inference/inferred-basis.ts";
+import { declaredBasis } from "../../../src/operate/replay/declared-basis.ts";
 import { recall } from "../../../src/operate/replay/memory.ts";
 import { replayTarget } from "../../../src/operate/replay/policy.ts";
 import { runHere } from "../../cli/in-process.ts";
@@ -21,6 +20,7 @@ import { recordEffect, testInbox } from "../../inbox/support.ts";
 import { testIntake } from "../../support/intake.ts";
 import { until } from "../../support/wait.ts";
 import { httpCase } from "../../webhooks/support.ts";
+import { lambdaOf } from "../sqs/lambda-of.ts";
 import { payments, testRegistry } from "./registry.ts";
 
 /** The payloads of a body, or the codes of their rejections. */
@@ -117,7 +117,12 @@ test("a correction decodes first, and leaves out what the consumer never applied
   await inbox.run(batches([["a"]]), () => undefined).finished;
   const target = replayTarget({ kind: "compensate", of: inbox.consumer, migration: "fix" });
   const options = {
-    choose: (await recall(store, target, { home: undefined, basis: inferredBasis })).choose,
+    choose: (
+      await recall(store, target, {
+        home: undefined,
+        basis: declaredBasis({ home: undefined, allowDoubts: undefined, allowMissingSchema: undefined }),
+      })
+    ).choose,
     onChoice() {},
   };
   await inboxWith({ consumer: "fix" }).run(chosenSource(batches([["a", "b"]]), options), recordEffect)
@@ -132,7 +137,7 @@ test("the receiver and Lambda have a message sent again while the registry is aw
     verify: false,
   });
   const identity = decoded((text) => registry.decode(Buffer.from(text.toString(), "base64")), payments);
-  const lambda = sqsLambda(inbox, recordEffect, { identity });
+  const lambda = lambdaOf(inbox, recordEffect, { identity });
   const body = await registry.encode("a");
   const record = {
     messageId: "1",

@@ -73,9 +73,9 @@ describe(
           registry,
         );
         if (source === undefined) return;
-        const payloadSchema = z.object({ amount: z.literal(5) }) as never;
+        const validate = z.object({ amount: z.literal(5) }) as never;
         const { inboxWith, logged, effects, quarantined, pool } = await testInbox(t, {
-          payloadSchema,
+          validate,
           retry: { maxAttempts: 1 },
         });
         const handler: MessageHandler = (message, context) => {

@@ -1,17 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createInboxWith } from "../../../src/compat/inference/create-inbox.ts";
-import { limits } from "../../../src/inbox/limits.ts";
-import {
-  createInbox,
-  offsets,
-  postgres,
-  type MessageHandler,
-  type OffsetsOptions,
-} from "../../../src/index.ts";
+import { offsets, postgres, type MessageHandler, type OffsetsOptions } from "../../../src/index.ts";
 import { kafka } from "../../../src/kafka.ts";
 import { migrate } from "../../../src/store/schema/install.ts";
 import { testDatabase } from "../../support/postgres.ts";
+import { TestRoute } from "../../support/route.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";
 import {
   assertCommitted,
@@ -50,20 +43,21 @@ for (const [name, makeClient] of Object.entries(clients)) {
           { client, topics: [at.topic], groupId: `${at.groupId}-${by}` },
           { revokeTimeoutMs: 300 },
         );
-        const inbox = createInboxWith(
-          { ...limits, progressEveryMs: 100 },
-          {
-            ...{ store: postgres(pool, { schema }), consumer: "accounting", lanes: 2 },
-            // What a handler that is held up has not begun is left to others.
-            ...(before && { maxBatch: 1 }),
-          },
-        );
+        const inbox = new TestRoute({
+          store: postgres(pool, { schema }),
+          consumer: "accounting",
+          lanes: 2,
+          protect: offsets(options),
+          limits: { progressEveryMs: 100 },
+          // What a handler that is held up has not begun is left to others.
+          ...(before && { maxBatch: 1 }),
+        });
         const handler: MessageHandler = async (message, { tx }) => {
           await before?.();
           const { n } = message.json() as { n: number };
           await tx.query("insert into applied (n, by) values ($1, $2)", [n, by]);
         };
-        const run = inbox.run(source, handler, { protect: offsets(options) });
+        const run = inbox.run(source, handler);
         t.after(() => run.stop().catch(() => undefined));
         return { source, run };
       },
@@ -205,7 +199,7 @@ test("confluent: a topic that is made anew under its reader, and filled past wha
       ...{ client, topics: [at.topic], groupId: at.groupId },
     });
     const protect = offsets({ accept });
-    const inbox = createInbox({ store: postgres(pool, { schema }), consumer: "accounting", protect });
+    const inbox = new TestRoute({ store: postgres(pool, { schema }), consumer: "accounting", protect });
     const run = inbox.run(source, async (message, { tx }) => {
       await tx.query("insert into applied (n) values ($1)", [(message.json() as { n: number }).n]);
     });
@@ -239,11 +233,10 @@ test("confluent: a topic that is made anew under its reader, and filled past wha
 test("kafkajs: a topic that was created again and filled past what was read is not read while its old id is declared", async (t) => {
   const at = await testTopic(t);
   if (at === undefined) return;
-  const { inbox, effects } = await testInbox(t);
+  const { inbox, effects } = await testInbox(t, { protect: offsets({ topicIds: { [at.topic]: "first" } }) });
   const run = async () => {
     const client = (await clients["kafkajs"]?.(t, at))!;
-    const protect = offsets({ topicIds: { [at.topic]: "first" } });
-    return inbox.run(kafka({ client, topics: [at.topic], groupId: at.groupId }), recordEffect, { protect });
+    return inbox.run(kafka({ client, topics: [at.topic], groupId: at.groupId }), recordEffect);
   };
   const applied = async () => Object.keys(await effects()).length;
   await at.publish(records(0, 10));
@@ -266,7 +259,7 @@ test("a partition that ends before what is applied is not read until somebody ag
     const client = (await clients["kafkajs"]?.(t, at))!;
     const protect = offsets({ topicIds: { [at.topic]: "first" }, accept });
     const source = kafka({ client, topics: [at.topic], groupId: at.groupId });
-    const inbox = createInbox({ store: postgres(pool, { schema }), consumer: "accounting", protect });
+    const inbox = new TestRoute({ store: postgres(pool, { schema }), consumer: "accounting", protect });
     const run = inbox.run(source, async (message, { tx }) => {
       await tx.query("insert into applied values ($1)", [(message.json() as { n: number }).n]);
     });

@@ -9,7 +9,7 @@ import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { toNodeListener } from "../../../src/http.ts";
 import { pubsub, pubsubPush } from "../../../src/pubsub.ts";
-import { createAdmin } from "../../../src/index.ts";
+import { createAdmin, formats } from "../../../src/index.ts";
 import { pubsubDestination } from "../../../src/relay.ts";
 import { testInbox } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
@@ -107,15 +107,16 @@ test("with Google's emulator", { skip }, async (suite) => {
   });
 
   await suite.test("a pushed message that fails is pushed again", async (t) => {
-    const { inbox } = await testInbox(t);
+    // The emulator sends no token.
+    const { inbox } = await testInbox(t, {
+      format: formats.header({ idHeader: "id", producer: "shop" }),
+      webhook: { receiver: (route) => pubsubPush({ ...route, verify: false }) },
+    });
     const seen: string[] = [];
     const handler = (message: { id: string; text(): string | null }): void => {
       if (seen.push(`${message.id} ${message.text()}`) === 1) throw new Error("Not yet.");
     };
-    // The emulator sends no token.
-    const server = createServer(
-      toNodeListener(pubsubPush({ inbox, handler, producer: "shop", verify: false })),
-    );
+    const server = createServer(toNodeListener(inbox.open(handler).receiver()));
     await once(server.listen(0, "127.0.0.1"), "listening");
     onTestEnd(t, () => void server.close());
     const pushEndpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;

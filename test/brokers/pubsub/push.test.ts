@@ -6,8 +6,13 @@ import type { AddressInfo } from "node:net";
 import test, { type TestContext } from "node:test";
 import { OAuth2Client } from "google-auth-library";
 import { pubsubMessageId, pubsubPush } from "../../../src/pubsub.ts";
-import { createAdmin, formats, PermanentError, type Message } from "../../../src/index.ts";
-import { declared } from "../../../src/options/rules.ts";
+import {
+  createAdmin,
+  formats,
+  PermanentError,
+  type Message,
+  type MessageHandler,
+} from "../../../src/index.ts";
 import { testInbox } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { until } from "../../support/wait.ts";
@@ -34,8 +39,17 @@ function token(claims: object = {}, key = keys.privateKey): string {
   return `${signed}.${sign("sha256", Buffer.from(signed), key).toString("base64url")}`;
 }
 
-/** A receiver whose client downloads the test's own public key from this machine. */
-async function pushCase(t: TestContext, options: object = {}, certificateStatus = 200) {
+interface CaseOptions {
+  readonly format?: formats.Format;
+  readonly tenant?: string;
+  readonly unwrapped?: boolean;
+  readonly handler?: MessageHandler;
+}
+
+const byAttribute = formats.header({ idHeader: "id", producer: "shop" });
+
+/** A route whose client downloads the test's own public key from this machine. */
+async function pushCase(t: TestContext, options: CaseOptions = {}, certificateStatus = 200) {
   const server = createServer((_, response) => {
     response.writeHead(certificateStatus, {
       "content-type": "application/json",
@@ -50,23 +64,25 @@ async function pushCase(t: TestContext, options: object = {}, certificateStatus 
     endpoints: { oauth2FederatedSignonPemCertsUrl: url },
     transporterOptions: { noProxy: ["127.0.0.1"] },
   });
-  const made = await testInbox(t);
   const seen: Message[] = [];
-  const receiver = pubsubPush({
-    inbox: made.inbox,
-    handler(message) {
-      if (message.text() === "fails") throw new Error("No.");
-      seen.push(message);
-    },
-    producer: "shop",
-    verify: { client, audience, serviceAccount },
-    ...options,
+  function note(message: Message): void {
+    if (message.text() === "fails") throw new Error("No.");
+    seen.push(message);
+  }
+  const { format = byAttribute, tenant, unwrapped, handler = note } = options;
+  const verify = { client, audience, serviceAccount };
+  const made = await testInbox(t, {
+    format,
+    tenant,
+    webhook: { receiver: (route) => pubsubPush({ ...route, verify, unwrapped }) },
   });
+  const route = made.inbox.open(handler);
+  const receiver = route.receiver();
   const post = async (
     body: string,
     headers: Record<string, string> = { authorization: `Bearer ${token()}` },
   ) => (await receiver(new Request(audience, { method: "POST", body, headers }))).status;
-  return { ...made, seen, post, receiver };
+  return { ...made, seen, post, route };
 }
 
 const wrapped = (id: string | undefined, data = "paid", messageId = "1"): string =>
@@ -85,8 +101,8 @@ test("a wrapped message is applied once, with its data, attributes and ordering 
 });
 
 test("an unwrapped message is applied once, and its token is not among its headers", async (t) => {
-  const identity = pubsubMessageId({ producer: "shop" });
-  const { post, seen } = await pushCase(t, { unwrapped: true, producer: undefined, identity });
+  const format = pubsubMessageId({ producer: "shop" });
+  const { post, seen } = await pushCase(t, { unwrapped: true, format });
   const headers = {
     authorization: `Bearer ${token()}`,
     "x-goog-pubsub-message-id": "7",
@@ -134,14 +150,11 @@ test("a failed message is not acknowledged, and one that cannot be read goes to 
   assert.deepEqual((await quarantined()).map(({ code }) => code).sort(), ["malformed", "no-identity"]);
 });
 
-const decodedLater = formats.decoded(
-  (body) => Promise.resolve(body),
-  formats.header({ idHeader: "id", producer: "shop" }),
-);
+const decodedLater = formats.decoded((body) => Promise.resolve(body), byAttribute);
 
 for (const [what, options] of [
   ["a message", {}],
-  ["a decoded message", { producer: undefined, identity: decodedLater }],
+  ["a decoded message", { format: decodedLater }],
 ] as const)
   test(`${what} in quarantine keeps back the later messages of its ordering key`, async (t) => {
     const applied: string[] = [];
@@ -150,8 +163,8 @@ for (const [what, options] of [
       if (id === "p1" && isBroken) throw new PermanentError("No such account.");
       applied.push(id);
     }
-    const { post, receiver, store } = await pushCase(t, { ...options, handler });
-    const work = receiver.work();
+    const { post, route, store } = await pushCase(t, { ...options, handler });
+    const work = route.work();
     onTestEnd(t, async () => void (await work.stop()));
     for (const id of ["p1", "p2", "p3"]) assert.equal(await post(wrapped(id)), 202);
     assert.deepEqual(applied, []);
@@ -167,44 +180,36 @@ const ann = { by: "ann", why: "wrong rates" };
 const nth = (deliveryAttempt: number, body: string): string =>
   JSON.stringify({ ...(JSON.parse(body) as object), deliveryAttempt });
 
-for (const [how, options] of [
-  ["with a source", { source: "payments" }],
-  ["of a declared consumer", { [declared]: true }],
-] as const)
-  test(`a receiver ${how} stores a message that a pause would make a dead letter, and its key keeps its order`, async (t) => {
-    const { post, receiver, store, seen, inboxWith } = await pushCase(t, options);
-    const admin = createAdmin({ store });
-    await inboxWith({}).process({ producer: "shop", id: "before", payload: "" }, () => undefined);
-    await admin.pause("accounting", ann);
-    await receiver.work().stop();
-    assert.equal(await post(wrapped("p1")), 503, "without a dead-letter topic, it can wait in Pub/Sub");
-    for (const id of ["p1", "p2"])
-      assert.deepEqual([await post(nth(2, wrapped(id))), await post(nth(3, wrapped(id)))], [503, 202]);
+test("a receiver stores a message that a pause would make a dead letter, and its key keeps its order", async (t) => {
+  const { post, route, store, seen, inboxWith } = await pushCase(t);
+  const admin = createAdmin({ store });
+  await inboxWith({}).process({ producer: "shop", id: "before", payload: "" }, () => undefined);
+  await admin.pause("accounting", ann);
+  await route.work().stop();
+  assert.equal(await post(wrapped("p1")), 503, "without a dead-letter topic, it can wait in Pub/Sub");
+  for (const id of ["p1", "p2"])
+    assert.deepEqual([await post(nth(2, wrapped(id))), await post(nth(3, wrapped(id)))], [503, 202]);
 
-    await admin.resume("accounting", ann);
-    const replica = pubsubPush({
-      inbox: inboxWith({}),
-      handler: () => assert.fail("It has overtaken the stored messages."),
-      producer: "shop",
-      verify: false,
-      ...options,
-    });
-    const next = new Request(audience, { method: "POST", body: nth(1, wrapped("p3")) });
-    assert.equal((await replica(next)).status, 202);
-    const work = receiver.work();
-    onTestEnd(t, async () => void (await work.stop()));
-    await until(() => seen.length === 3);
-    assert.deepEqual(
-      seen.map(({ id }) => id),
-      ["p1", "p2", "p3"],
-    );
-    let n = 3;
-    await until(async () => (await post(nth(1, wrapped(`p${++n}`)))) === 204);
-  });
+  await admin.resume("accounting", ann);
+  const replica = inboxWith({ webhook: { receiver: (route) => pubsubPush({ ...route, verify: false }) } })
+    .open(() => assert.fail("It has overtaken the stored messages."))
+    .receiver();
+  const next = new Request(audience, { method: "POST", body: nth(1, wrapped("p3")) });
+  assert.equal((await replica(next)).status, 202);
+  const work = route.work();
+  onTestEnd(t, async () => void (await work.stop()));
+  await until(() => seen.length === 3);
+  assert.deepEqual(
+    seen.map(({ id }) => id),
+    ["p1", "p2", "p3"],
+  );
+  let n = 3;
+  await until(async () => (await post(nth(1, wrapped(`p${++n}`)))) === 204);
+});
 
 test("a broken handler does not use up the deliveries of a message", async (t) => {
-  const { post, receiver, quarantined } = await pushCase(t, { source: "payments" });
-  await receiver.work().stop();
+  const { post, route, quarantined } = await pushCase(t);
+  await route.work().stop();
   const unkeyed = (id: string): string => wrapped(id, "fails").replace(',"orderingKey":"k"', "");
   assert.equal(await post(nth(3, unkeyed("first"))), 500, "this failure counts towards quarantine");
   for (let n = 0; n < 10; n++) await post(nth(1, unkeyed(`p${n}`)));
@@ -213,36 +218,29 @@ test("a broken handler does not use up the deliveries of a message", async (t) =
 });
 
 test("a message that has come eight times goes to the worker, which can find a crash", async (t) => {
-  const { post, receiver, seen } = await pushCase(t, { source: "payments" });
-  await receiver.work().stop();
+  const { post, route, seen } = await pushCase(t);
+  await route.work().stop();
   assert.deepEqual([await post(nth(7, wrapped("p1"))), await post(nth(8, wrapped("p1")))], [204, 204]);
   assert.deepEqual([await post(nth(8, wrapped("p2"))), seen.length], [202, 1]);
-  await receiver.work({ untilDrained: true }).finished;
+  await route.work({ untilDrained: true }).finished;
   assert.equal(seen.length, 2);
 });
 
 for (const [what, options, hasWorker, body, advice] of [
-  ["without a source", {}, true, nth(3, wrapped("p1")), /dead letters.*set the option source/],
-  ["without a worker", { source: "payments" }, false, nth(3, wrapped("p1")), /dead letters.*receiver\.work/],
-  [
-    "of unwrapped requests",
-    { source: "payments", unwrapped: true },
-    true,
-    "paid",
-    /dead letters\. Unwrapped/,
-  ],
+  ["without a worker", {}, false, nth(3, wrapped("p1")), /dead letters.*a started consumer/],
+  ["of unwrapped requests", { unwrapped: true }, true, "paid", /dead letters\. Unwrapped/],
 ] as const)
   test(`a paused receiver ${what} stores nothing, and warns of dead letters`, async (t) => {
-    const { post, receiver, store, logged, inboxWith } = await pushCase(t, options);
+    const { post, route, store, logged, inboxWith } = await pushCase(t, options);
     await inboxWith({}).process({ producer: "shop", id: "before", payload: "" }, () => undefined);
     await createAdmin({ store }).pause("accounting", ann);
-    if (hasWorker) await receiver.work().stop();
+    if (hasWorker) await route.work().stop();
     assert.equal(await post(body, { authorization: `Bearer ${token()}`, id: "p1" }), 503);
     assert.match(logged.join("\n"), advice);
   });
 
 test("a check of tokens that would let strangers in is refused", async (t) => {
-  const { inbox } = await testInbox(t);
+  const { inboxWith } = await testInbox(t);
   const client = new OAuth2Client();
   for (const verify of [
     undefined,
@@ -251,7 +249,13 @@ test("a check of tokens that would let strangers in is refused", async (t) => {
     { client, serviceAccount },
     { audience, serviceAccount },
   ]) {
-    const options = { inbox, handler: () => undefined, producer: "shop", verify: verify as never };
-    assert.throws(() => pubsubPush(options), { code: "invalid-option", message: /^verify/ });
+    const inbox = inboxWith({
+      format: byAttribute,
+      webhook: { receiver: (route) => pubsubPush({ ...route, verify: verify as never }) },
+    });
+    assert.throws(() => inbox.open(() => undefined).receiver(), {
+      code: "invalid-option",
+      message: /^routes.events: verify/,
+    });
   }
 });

@@ -95,17 +95,22 @@ test("the recipe for Cloud Storage applies each event once, whatever its message
   const recipe = exampleFile("recipes/cloud-storage.ts");
   const program = `
     const { PubSub } = await import("@google-cloud/pubsub");
-    const { default: pg } = await import("pg");
-    const { createInbox, postgres, sql } = await import("transactional-inbox");
+    const { defineConsumer, sql, subscribe } = await import("transactional-inbox");
     const { pubsub } = await import("transactional-inbox/pubsub");
-    const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-    const run = createInbox({ store: postgres(pool), consumer: "scans" }).run(
-      pubsub({ client: new PubSub(), subscription: process.env.SUBSCRIPTION, identity: cloudStorage }),
-      () => sql\`update account set balance = balance + 1\`,
-    );
-    while (run.stats().settled < 8) await new Promise((resolve) => setTimeout(resolve, 20));
-    await run.stop();
-    await pool.end();`;
+    let settled = 0;
+    subscribe("outcome", () => settled++);
+    const service = await defineConsumer({
+      name: "scans",
+      routes: {
+        files: {
+          source: (route) => pubsub({ ...route, client: new PubSub(), subscription: process.env.SUBSCRIPTION }),
+          format: cloudStorage,
+          handler: () => sql\`update account set balance = balance + 1\`,
+        },
+      },
+    }).start({ port: false });
+    while (settled < 8) await new Promise((resolve) => setTimeout(resolve, 20));
+    await service.stop();`;
   await runExample(t, database, "storage", followedBy(recipe, program), {
     ...topic.env,
     SUBSCRIPTION: topic.name,

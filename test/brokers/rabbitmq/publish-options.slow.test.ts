@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import test from "node:test";
-import { Connection } from "rabbitmq-client";
 import { rabbitmqDestination, type RabbitmqDestinationOptions } from "../../../src/relay.ts";
 import { isRefused, kindOf, type Answer } from "../../../src/relay/answer.ts";
 import { effectOf } from "../../../src/relay/effect.ts";
@@ -21,61 +20,57 @@ function deliverer(
 
 const refusalOf = (answer: Answer): string => (isRefused(answer) ? String(answer.error) : "");
 
-const clients = { amqplib: clientOf, "rabbitmq-client": (url: string) => () => new Connection(url) };
+test("an event without a subscriber is sent with mandatory: false, and the refusal names that option", async (t) => {
+  const at = await testQueue(t);
+  if (at === undefined) return;
+  const exchange = `${at.queue}-events`;
+  await at.admin.assertExchange(exchange, "topic", { autoDelete: true });
+  await at.admin.bindQueue(at.queue, exchange, "order.paid");
+  const options: RabbitmqDestinationOptions = {
+    client: clientOf(at.url),
+    exchange,
+    routingKey: ({ type }) => type!,
+  };
+  assert.match(refusalOf(await deliverer(t, options)({ type: "order.created" })), /set mandatory: false/);
+  const deliver = deliverer(t, { ...options, mandatory: false });
+  for (const type of ["order.created", "order.paid"]) assert.equal(kindOf(await deliver({ type })), "sent");
+  const got = await at.admin.get(at.queue, { noAck: true });
+  assert.equal(got && got.fields.routingKey, "order.paid");
+});
 
-for (const [name, connect] of Object.entries(clients)) {
-  test(`${name}: an event without a subscriber is sent with mandatory: false, and the refusal names that option`, async (t) => {
-    const at = await testQueue(t);
-    if (at === undefined) return;
-    const exchange = `${at.queue}-events`;
-    await at.admin.assertExchange(exchange, "topic", { autoDelete: true });
-    await at.admin.bindQueue(at.queue, exchange, "order.paid");
-    const options: RabbitmqDestinationOptions = {
-      client: connect(at.url),
-      exchange,
-      routingKey: ({ type }) => type!,
-    };
-    assert.match(refusalOf(await deliverer(t, options)({ type: "order.created" })), /set mandatory: false/);
-    const deliver = deliverer(t, { ...options, mandatory: false });
-    for (const type of ["order.created", "order.paid"]) assert.equal(kindOf(await deliver({ type })), "sent");
+test("mandatory: false does not hide a missing exchange or queue", async (t) => {
+  const at = await testQueue(t);
+  if (at === undefined) return;
+  const options = { client: clientOf(at.url), mandatory: false };
+  const missing = `${at.queue}-missing`;
+  assert.equal(kindOf(await deliverer(t, { ...options, exchange: missing })()), "again");
+  const warning = once(process, "warning");
+  assert.equal(kindOf(await deliverer(t, { ...options, queue: missing })()), "again");
+  assert.match(String(await warning), /mandatory: false needs an exchange/);
+});
+
+test("properties arrive, and a wrong property refuses only its effect", async (t) => {
+  const at = await testQueue(t);
+  if (at === undefined) return;
+  const options = { client: clientOf(at.url), queue: at.queue };
+  const fixed = {
+    replyTo: "replies",
+    priority: 5,
+    expiration: 315_360_000_000,
+    appId: "shop",
+    contentEncoding: "identity",
+  };
+  const deliver = deliverer(t, { ...options, properties: ({ key }) => ({ ...fixed, correlationId: key }) });
+  const [wrong] = await Promise.all([deliver({ key: "é".repeat(128) }), deliver({ key: "order-1" })]);
+  assert.match(refusalOf(wrong), /properties.correlationId must be a string of at most 255 bytes/);
+  await deliverer(t, { ...options, properties: fixed })();
+  for (const correlationId of ["order-1", undefined]) {
     const got = await at.admin.get(at.queue, { noAck: true });
-    assert.equal(got && got.fields.routingKey, "order.paid");
-  });
-
-  test(`${name}: mandatory: false does not hide a missing exchange or queue`, async (t) => {
-    const at = await testQueue(t);
-    if (at === undefined) return;
-    const options = { client: connect(at.url), mandatory: false };
-    const missing = `${at.queue}-missing`;
-    assert.equal(kindOf(await deliverer(t, { ...options, exchange: missing })()), "again");
-    const warning = once(process, "warning");
-    assert.equal(kindOf(await deliverer(t, { ...options, queue: missing })()), "again");
-    assert.match(String(await warning), /mandatory: false needs an exchange/);
-  });
-
-  test(`${name}: properties arrive, and a wrong property refuses only its effect`, async (t) => {
-    const at = await testQueue(t);
-    if (at === undefined) return;
-    const options = { client: connect(at.url), queue: at.queue };
-    const fixed = {
-      replyTo: "replies",
-      priority: 5,
-      expiration: 315_360_000_000,
-      appId: "shop",
-      contentEncoding: "identity",
-    };
-    const deliver = deliverer(t, { ...options, properties: ({ key }) => ({ ...fixed, correlationId: key }) });
-    const [wrong] = await Promise.all([deliver({ key: "é".repeat(128) }), deliver({ key: "order-1" })]);
-    assert.match(refusalOf(wrong), /properties.correlationId must be a string of at most 255 bytes/);
-    await deliverer(t, { ...options, properties: fixed })();
-    for (const correlationId of ["order-1", undefined]) {
-      const got = await at.admin.get(at.queue, { noAck: true });
-      assert.ok(got !== false);
-      const expected = { ...fixed, correlationId, expiration: "315360000000", deliveryMode: 2 };
-      assert.deepEqual({ ...got.properties }, { ...got.properties, ...expected });
-    }
-  });
-}
+    assert.ok(got !== false);
+    const expected = { ...fixed, correlationId, expiration: "315360000000", deliveryMode: 2 };
+    assert.deepEqual({ ...got.properties }, { ...got.properties, ...expected });
+  }
+});
 
 test("wrong values of mandatory and properties are refused at the start", () => {
   const client = (): Promise<never> => Promise.reject(new Error("never"));

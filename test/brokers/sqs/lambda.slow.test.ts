@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { formats, PermanentError, type InboxError, type MessageHandler } from "../../../src/index.ts";
+import { formats, PermanentError, type MessageHandler } from "../../../src/index.ts";
 import { batch } from "../../support/route.ts";
-import { createSqsLambda } from "../../../src/brokers/sqs/lambda.ts";
-import { sqsLambda, type SqsEvent, type SqsRecord } from "../../../src/sqs.ts";
+import type { SqsEvent, SqsRecord } from "../../../src/sqs.ts";
 import { gate, recordEffect, testInbox, type TestInbox } from "../../inbox/support.ts";
 import { until } from "../../support/wait.ts";
 import { ownServer } from "../../support/postgres.ts";
+import { lambdaOf } from "./lambda-of.ts";
 import { body } from "./support.ts";
 
 const identity = formats.sqs({ idPath: "/id", producer: "shop" });
@@ -51,7 +51,7 @@ const lambda = (
   inbox: TestInbox["inbox"],
   handler: MessageHandler,
   more: { readonly answerBeforeMs?: number; readonly reportBatchItemFailures?: boolean } = {},
-) => createSqsLambda(inbox, handler, { identity, answerBeforeMs: 1_000, ...more });
+) => lambdaOf(inbox, handler, { identity, ...more });
 
 test("exactly what is not done is named: failed ones, and nothing that is applied, a duplicate or in quarantine", async (t) => {
   const { inbox, effects, quarantined } = await testInbox(t);
@@ -130,9 +130,10 @@ test("it answers before the function's time is over; what is not done is rolled 
 test("with no time left when it begins, it still waits for the rollback before it answers", async (t) => {
   const { inbox, effects } = await testInbox(t);
   let ended = false;
-  const processBatch: typeof inbox.processBatch = (messages, handler) =>
-    inbox.processBatch(messages, handler).finally(() => (ended = true));
-  const run = lambda({ ...inbox, processBatch }, recordEffect, { answerBeforeMs: 60_000 });
+  const { engine } = inbox.open(recordEffect);
+  const processBatch = engine.processBatch.bind(engine);
+  engine.processBatch = (...given) => processBatch(...given).finally(() => (ended = true));
+  const run = lambda(inbox, recordEffect, { answerBeforeMs: 60_000 });
   const failed = await failedIn(run(standard("a"), context(0)));
   assert.ok(ended);
   assert.deepEqual(await effects(), failed.length === 0 ? { a: 1 } : {});
@@ -140,7 +141,7 @@ test("with no time left when it begins, it still waits for the rollback before i
 
 test("a batch handler takes part in the same way", async (t) => {
   const { inbox, effects } = await testInbox(t);
-  const run = sqsLambda(
+  const run = lambdaOf(
     inbox,
     batch(async (messages, { tx }) => {
       for (const { id } of messages) {
@@ -182,18 +183,10 @@ test("a message has the same name through Lambda as through the source, attribut
   const handler: MessageHandler = ({ producer, id, key, headers }) => {
     seen.push([producer, id, key, headers["kind"], headers["inbox-id-rule"]]);
   };
-  const run = sqsLambda(inbox, handler, { producer: "shop" });
+  const run = lambdaOf(inbox, handler, { identity: formats.sqs({ producer: "shop" }) });
   await run({ Records: [record("1", "x"), record("2", "x", "g")] });
   assert.deepEqual(seen.sort(), [
     ["shop", "sqs-1", undefined, "Paid", "transport-only"],
     ["shop", "sqs-2", "g", "Paid", "transport-only"],
   ]);
-});
-
-test("options that break their rules are refused when the function is made", async (t) => {
-  const { inbox } = await testInbox(t);
-  assert.throws(
-    () => sqsLambda(inbox, recordEffect, { identity: "no-such" as never }),
-    (error: InboxError) => error.code === "invalid-option",
-  );
 });

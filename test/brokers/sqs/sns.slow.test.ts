@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { createItemReader } from "../../../src/message/formats/read-items.ts";
 import type { SqsEvent } from "../../../src/brokers/sqs/lambda-event.ts";
-import { sqsLambda } from "../../../src/brokers/sqs/lambda.ts";
 import { header, sqs } from "../../../src/message/formats/public.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";
+import { lambdaOf } from "./lambda-of.ts";
 
 function envelope(MessageId: string, id: string): string {
   const attributes = { "ce-specversion": "1.0", "ce-id": id, "ce-source": "shop", "ce-type": "paid" };
@@ -35,7 +35,7 @@ test("attributes in an SNS envelope are read as with raw delivery, by every form
   ] as const;
   for (const [i, identity] of identities.entries())
     for (const copy of ["first", "second"])
-      await sqsLambda(inbox, recordEffect, { identity })(eventOf(envelope(`${copy}${i}`, `p${i}`)));
+      await lambdaOf(inbox, recordEffect, { identity })(eventOf(envelope(`${copy}${i}`, `p${i}`)));
   assert.deepEqual([await effects(), await quarantined()], [{ p0: 1, p1: 1, p2: 1 }, []]);
 });
 
@@ -45,7 +45,7 @@ test("a CloudEvent that 0.1.0 stored under its SNS MessageId is not applied agai
   for (const id of ["sns1", "sns2"]) await inbox.process({ ...old, id }, recordEffect);
   await inbox.accept({ ...old, id: "sns3" });
 
-  const lambda = sqsLambda(inbox, recordEffect, { producer: "shop" });
+  const lambda = lambdaOf(inbox, recordEffect, { identity: sqs({ producer: "shop" }) });
   for (const n of [1, 3])
     assert.deepEqual(await lambda(eventOf(envelope(`sns${n}`, `p${n}`))), { batchItemFailures: [] });
   const items = createItemReader(sqs({ producer: "shop" }));

@@ -1,9 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readKey } from "../../../src/brokers/message-key.ts";
-import * as formats from "../../../src/compat/formats.ts";
+import * as edi from "../../../src/edi.ts";
 import { notesOf } from "../../../src/message/create-message.ts";
-import { documentFormatNames, needsProducer } from "../../../src/message/formats/formats.ts";
+import * as formats from "../../../src/message/formats/public.ts";
+import {
+  documentFormatNames,
+  needsProducer,
+  type DocumentFormatName,
+} from "../../../src/message/formats/formats.ts";
 import { storedType } from "../../../src/message/formats/stored-type.ts";
 import { formerIdentityOf } from "../../../src/message/former-identity.ts";
 import { isRejected } from "../../../src/message/message.ts";
@@ -23,7 +28,11 @@ const headers = { "x-type": "paid", "x-key": "alice", "x-tenant": "north", "x-at
 const inFields = { typePath: "/kind", keyPath: "/account", tenantFrom: { path: "/shop" }, timePath: "/at" };
 const fields = { kind: "paid", account: "alice", shop: "north", at };
 
-function make(name: formats.FormatName, parts: formats.PartOptions = {}): formats.Format {
+function make(
+  name: formats.FormatName | DocumentFormatName,
+  parts: formats.PartOptions = {},
+): formats.Format {
+  if (name === "as4" || name === "edifact" || name === "x12") return edi[name](parts);
   const id = name === "json" ? { idPath: "/id" } : name === "header" ? { idHeader: "id" } : {};
   return formats.byName(name, { ...id, ...(needsProducer(name) && { producer: "shop" }), ...parts });
 }
@@ -95,30 +104,23 @@ for (const [name, delivery] of Object.entries(withPayloads) as [formats.FormatNa
   });
 }
 
-test("tenantPath and tenantHeader count only in the formats that have always read them, so stored ids stay", () => {
-  const readers = (option: object): readonly string[] =>
+test("a format that does not read tenantPath or tenantHeader refuses it, and names tenantFrom", () => {
+  const readers = (option: object, place: string): readonly string[] =>
     Object.entries(withPayloads)
       .filter(([name, one]) => {
         const delivery = { ...one, headers: { ...(one.headers as object | undefined), ...headers } };
-        return readOne(make(name as formats.FormatName, option), delivery).tenant === "north";
+        try {
+          assert.equal(readOne(make(name as formats.FormatName, option), delivery).tenant, "north");
+          return true;
+        } catch (error) {
+          assert.ok(String(error).includes(`Did you mean tenantFrom: { ${place} }?`), String(error));
+          return false;
+        }
       })
       .map(([name]) => name);
-  assert.deepEqual(readers({ tenantPath: "/shop" }), ["json"]);
-  assert.deepEqual(readers({ tenantHeader: "x-tenant" }), ["header", "nats"]);
+  assert.deepEqual(readers({ tenantPath: "/shop" }, "path"), ["json"]);
+  assert.deepEqual(readers({ tenantHeader: "x-tenant" }, "header"), ["header", "nats"]);
   assert.throws(() => make("stripe", { tenantFrom: { path: "/shop", header: "x-tenant" } }), /either/);
-});
-
-test("a format that ignores tenantPath or tenantHeader warns that tenants are not told apart", (t) => {
-  const warn = t.mock.method(process, "emitWarning", () => undefined);
-  const silent = (option: object, place: string): readonly string[] =>
-    Object.keys(withPayloads).filter((name) => {
-      warn.mock.resetCalls();
-      make(name as formats.FormatName, option);
-      const advice = new RegExp(`Tenants are not told apart.*tenantFrom: \\{ ${place} \\}`);
-      return !warn.mock.calls.some(({ arguments: [text] }) => advice.test(String(text)));
-    });
-  assert.deepEqual(silent({ tenantPath: "/shop" }, "path"), ["json"]);
-  assert.deepEqual(silent({ tenantHeader: "x-tenant" }, "header"), ["header", "nats"]);
 });
 
 test("Standard Webhooks have the body's type, and are not refused without a usable one", () => {

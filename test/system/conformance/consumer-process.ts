@@ -107,7 +107,7 @@ export async function startConsumer(
     for (const look of waiting) look();
   });
   const endOf = ([code, signal]: readonly [number | null, NodeJS.Signals | null]): string =>
-    `The ${plan.calls} consumer ${plan.name} ended with ${code ?? signal}: ${said}`;
+    `The consumer ${plan.name} ended with ${code ?? signal}: ${said}`;
 
   const failure = new Promise<never>((_, reject) => {
     void closed.then((end) => {
@@ -126,7 +126,7 @@ export async function startConsumer(
       };
       const fail = (why: string): void => {
         done();
-        reject(new Error(`The ${plan.calls} consumer ${plan.name} ${why} before ${what}: ${said}`));
+        reject(new Error(`The consumer ${plan.name} ${why} before ${what}: ${said}`));
       };
       const look = (): void => {
         if (!holds()) return;

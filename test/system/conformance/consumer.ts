@@ -1,16 +1,16 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
-import { batch, sql } from "../../../src/index.ts";
-import type { BatchHandler, BuiltStatement, HandlerTx, Message, MessageHandler } from "../../../src/index.ts";
+import { sql } from "../../../src/index.ts";
+import type { BatchHandler, BuiltStatement, Message, MessageHandler } from "../../../src/index.ts";
 import { transactionsOf, type Form, type Point } from "../crash/plan.ts";
 import { subscribe } from "../../../src/observe/events.ts";
-import { startEitherForm } from "../../support/start-either-form.ts";
+import { startDeclared } from "../../support/start-declared.ts";
 import { watchPoints } from "../crash/watch-points.ts";
 import { countingSource } from "./counting-source.ts";
 import type { Content, Order, Pause, Plan, Told } from "./plan.ts";
 import type { MakeSource } from "./subject.ts";
 
-/** A consumer process: takes the source through an inbox as its plan says, until SIGTERM. */
+/** A consumer process: takes the source through a route as its plan says, until SIGTERM. */
 export async function consume(makeSource: MakeSource): Promise<void> {
   const plan = JSON.parse(process.argv[2]!) as Plan;
   let acksToStop = plan.stopAfterAcks ?? Infinity;
@@ -68,7 +68,7 @@ export async function consume(makeSource: MakeSource): Promise<void> {
     before: () => pause("before settle"),
     during: () => pause("in settle"),
   });
-  const starting = startEitherForm(plan.calls, {
+  const starting = startDeclared({
     pool,
     schema: plan.schema,
     name: "accounting",
@@ -124,10 +124,12 @@ function handlers(
       await work(message);
       return [record(worker, idOf(message), message)];
     },
-    batch: batch(async (messages: readonly Message[], { tx }: { tx: HandlerTx }) => {
-      for (const message of messages) await tx.query(record(worker, idOf(message), message));
-      for (const message of messages) await work(message);
-    }),
+    batch: {
+      async handleBatch(messages, { tx }) {
+        for (const message of messages) await tx.query(record(worker, idOf(message), message));
+        for (const message of messages) await work(message);
+      },
+    },
   };
 }
 

@@ -1,6 +1,5 @@
 import type { Limits } from "../../../src/inbox/limits.ts";
 import type { RunHealth, RunOptions } from "../../../src/inbox/run/run.ts";
-import type { Calls } from "../../support/start-either-form.ts";
 import type { Form, Point } from "../crash/plan.ts";
 
 /** Where a consumer stops and waits to be told to go on, so that the test can do something at that very moment. */
@@ -21,7 +20,6 @@ export interface Plan {
   /** The place's. */
   readonly config: unknown;
   readonly form: Form;
-  readonly calls: Calls;
   /** Of its database connections, by name. */
   readonly settings?: Readonly<Record<string, string>> | undefined;
   /** The subject's. */

@@ -3,7 +3,6 @@ import type pg from "pg";
 import type { TestServer } from "../../support/server.ts";
 import type { Scope } from "../../support/cleanup.ts";
 import { installInbox, ownServer, testDatabase } from "../../support/postgres.ts";
-import { callsInTurn } from "../../support/start-either-form.ts";
 import { account, type Account } from "./account.ts";
 import { startConsumer, type Consumer } from "./consumer-process.ts";
 import type { Content, Plan } from "./plan.ts";
@@ -79,14 +78,12 @@ export async function openStage(
     async start(plan = {}) {
       const name = `c${consumers.length + 1}`;
       const { namesByPlace } = subject;
-      const calls = callsInTurn(consumers.length, subject.calls);
       const whole: Plan = {
         url,
         schema,
         config: place.config,
         name,
         form: "tx",
-        calls,
         namesByPlace,
         ...plan,
       };

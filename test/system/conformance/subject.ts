@@ -4,7 +4,6 @@ import type { Source } from "../../../src/inbox/source.ts";
 import type { Protection } from "../../../src/index.ts";
 import type { Scope } from "../../support/cleanup.ts";
 import type { FaultProxy } from "../../support/fault-proxy.ts";
-import type { Calls } from "../../support/start-either-form.ts";
 
 // The contract between the conformance suite and the sources it tests. One subject a source, or a client of a source:
 // `subjects/NAME.ts` exports `subject` (used by the test process) and `makeSource` (used by the consumer processes, into
@@ -147,8 +146,6 @@ export interface Subject {
   readonly lacks?: Partial<Record<CaseName, string>>;
   /** How long a case waits for everything to be settled, in milliseconds. Default 30,000. */
   readonly patienceMs?: number;
-  /** The calls that two of three of its consumer processes use, the first among them. Default `declared`. */
-  readonly calls?: Calls;
   /**
    * Opens a place. What belongs to the case ends by `onTestEnd(t, ...)`; what all cases share (a client, a broker of the
    * subject's own) by `onTestEnd(suite, ...)`. `undefined`: something is not on this machine, and `t` was skipped with
