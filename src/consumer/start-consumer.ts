@@ -5,8 +5,22 @@ import type { Run } from "../inbox/run/run.ts";
 import type { Work } from "../inbox/run/work.ts";
 import { allPaths, pathsIn } from "../message/former-paths.ts";
 import { showValue } from "../message/show-value.ts";
-import { checkNames } from "../options/known-options.ts";
-import { startService, type ServedReceiver, type Service, type ServiceOptions } from "../service/service.ts";
+import {
+  aFlag,
+  aFunction,
+  aText,
+  aWholeNumber,
+  checkOptions,
+  type OptionRules,
+  type Rule,
+} from "../options/option-rules.ts";
+import {
+  maxDrainMs,
+  startService,
+  type ServedReceiver,
+  type Service,
+  type ServiceParts,
+} from "../service/service.ts";
 import { homeStore } from "../store/many-schemas/schema-stores.ts";
 import { findLoss } from "../store/schema/check-schema.ts";
 import { ping } from "../store/ping.ts";
@@ -17,7 +31,7 @@ import type { OpenConsumer } from "./open-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
 
 /** How `start` runs a consumer. */
-export interface StartOptions extends Pick<ServiceOptions, "host" | "drainMs" | "signals"> {
+export interface StartOptions {
   /**
    * Serves the webhooks and `/health` on this port. 0 takes a free one. `false`: no server, and you pass requests to `service.fetch`.
    * Default: the variable `PORT`. Without it, 8080 if a route has a webhook, and otherwise no server.
@@ -25,7 +39,37 @@ export interface StartOptions extends Pick<ServiceOptions, "host" | "drainMs" | 
   readonly port?: number | false | undefined;
   /** Called when all parts have stopped, before the consumer ends its pool. Close your own server here. */
   readonly close?: (() => unknown) | undefined;
+  /** The address to listen on. Default: all addresses. */
+  readonly host?: string | undefined;
+  /**
+   * How long the receivers go on taking requests after a stop has begun, while `/health` answers 503. Set it to the time that your load
+   * balancer needs to notice. Default: 2,000 if SIGTERM stops a service that has a `port` and receivers, and otherwise 0.
+   *
+   * @remarks
+   * Set about 10,000 on Kubernetes, and 0 on a platform that stops sending requests before it sends SIGTERM. The service does not read
+   * from brokers during this time.
+   */
+  readonly drainMs?: number | undefined;
+  /**
+   * Whether SIGTERM and SIGINT stop the service. A second signal ends the process at once. Default true.
+   *
+   * @remarks
+   * To handle the signals yourself, set it to `false`, and call `service.stop()`.
+   */
+  readonly signals?: boolean | undefined;
 }
+
+const aPort: Rule = aWholeNumber(0, 65_535);
+
+const startRules: OptionRules<StartOptions> = {
+  port(value, field) {
+    if (value !== false) aPort(value, field);
+  },
+  close: aFunction,
+  host: aText,
+  drainMs: aWholeNumber(0, maxDrainMs),
+  signals: aFlag,
+};
 
 /** What a service calls at its end, before and after the user's `close`. It also calls them after a failed start. */
 export interface Ending {
@@ -50,15 +94,10 @@ export async function startConsumer(
       .finally(close));
   try {
     const opened = await opening;
-    checkNames("", options, { port: true, host: true, drainMs: true, signals: true, close: true });
+    checkOptions("", options, startRules);
     const parts = await partsOf(opened);
-    const port = options.port ?? usualPort(Object.keys(parts.receivers ?? {}).length > 0);
-    const service = await startService({
-      ...options,
-      ...parts,
-      port: port === false ? undefined : port,
-      close: closeAll,
-    });
+    const { port = usualPort(Object.keys(parts.receivers).length > 0) } = options;
+    const service = await startService({ ...options, ...parts, port, close: closeAll });
     reportMissingKey(opened);
     if (opened.routes.size === 0 && closing === undefined) stopCleaning = cleanWithoutRoutes(opened);
     return service;
@@ -81,10 +120,12 @@ function reportMissingKey({ definition: { name, payloadKeys }, log }: OpenConsum
 
 function usualPort(hasWebhooks: boolean): number | false {
   const given = process.env["PORT"];
-  return given ? Number(given) : hasWebhooks && 8080;
+  if (!given) return hasWebhooks && 8080;
+  aPort(Number(given), "The variable PORT");
+  return Number(given);
 }
 
-async function partsOf(opened: OpenConsumer): Promise<ServiceOptions> {
+async function partsOf(opened: OpenConsumer): Promise<Pick<ServiceParts, "receivers" | "runs" | "relay">> {
   const receivers: Record<string, ServedReceiver> = {};
   const runs: Record<string, () => Run | Work> = {};
   const readers = new Map<string, OpenRoute>();
@@ -99,7 +140,7 @@ async function partsOf(opened: OpenConsumer): Promise<ServiceOptions> {
   const loss = await findLoss(await home.connect(), home.schema);
   if (loss !== undefined) opened.log.error(loss.message);
   await reportStrays(opened);
-  return { receivers, runs, relays: relay === undefined ? [] : [relay] };
+  return { receivers, runs, relay };
 }
 
 /** The service starts the worker of a receiver, which must have the route's options. */

@@ -8,12 +8,23 @@ import { problemResponse } from "../webhooks/answer/problem.ts";
 import type { HttpReceiver } from "../webhooks/receiver.ts";
 import { pathOf, ServedRequest, takesServed, type AnyRequest } from "../webhooks/read/served-request.ts";
 import { pathsIn } from "../message/former-paths.ts";
+import { mustBe, type Rule } from "../options/option-rules.ts";
 import { keepAliveMs } from "../util/keep-alive.ts";
 import { within } from "../util/within.ts";
 import type { ServiceHealth } from "./service-health.ts";
 
 /** Where a service answers health checks. */
-export const healthPath = "/health";
+const healthPath = "/health";
+
+/** The rule of a webhook's `path`. A request could not reach any other path. */
+export const aWebhookPath: Rule = mustBe(
+  `a path such as "/webhooks/stripe", other than "${healthPath}"`,
+  (path) =>
+    typeof path === "string" &&
+    path.startsWith("/") &&
+    new URL(`http://localhost${path}`).pathname === path &&
+    path !== healthPath,
+);
 
 /** As long as a run waits for its handlers by default. The sender of a request that is cut off sends it again. */
 const stopTimeoutMs = 10_000;

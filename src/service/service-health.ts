@@ -7,22 +7,22 @@ import type { DestinationHealth } from "../relay/destination-health.ts";
 export interface ServiceHealth {
   /** `ok`: all parts work. `degraded`: one does not, or has something stuck, and a restart would not help. `stopping`: the service stops, or has stopped. */
   readonly status: "ok" | "degraded" | "stopping";
-  /** Runs and workers by their name, and the workers of receivers by their path. */
+  /** Routes by their names, or by their paths if they have a webhook. */
   readonly runs: Readonly<Record<string, RunHealth | WorkHealth>>;
-  /** The destinations of each relay, in the order of `relays`. */
+  /** One entry with the health of each destination, or no entry if the consumer has no destinations. */
   readonly relays: readonly Readonly<Record<string, DestinationHealth>>[];
 }
 
 /** Asks all parts. */
 export async function serviceHealth(
   running: ReadonlyMap<string, Run | Work>,
-  ownRelays: readonly Relay[],
+  ownRelay: Relay | undefined,
   stopping: AbortSignal,
 ): Promise<ServiceHealth> {
   const runs = await Promise.all(
     [...running].map(async ([name, part]) => [name, await part.health()] as const),
   );
-  const relays = ownRelays.map((relay) => relay.health());
+  const relays = ownRelay === undefined ? [] : [ownRelay.health()];
   const isWell =
     runs.every(([, { status, stuck }]) => status === "ok" && stuck === undefined) &&
     relays
