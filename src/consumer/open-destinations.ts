@@ -35,7 +35,6 @@ async function destinationOf(given: DestinationDefinition, setup: Setup): Promis
   const needed = [given, ...(Object.values(given) as unknown[])].map(injectionOf).find(Boolean);
   if (needed !== undefined) throw invalidOption(needsProvider(needed.name, "destination"));
   if (typeof given === "function") return given;
-  // A declared relay reads the result of `deliver` as it reads that of a bare function.
   const made = "via" in given ? await given.via(setup) : (given as Destination);
   const schema = given.validate as StandardSchemaV1 | undefined;
   if (schema === undefined) return made;

@@ -5,7 +5,7 @@ export interface EffectInput {
    * delivery by it. Derive it from your data (`receipt/${order}`), so that a transaction that runs again uses the same id.
    */
   readonly id: string;
-  /** The name of a destination of your relay, 1 to 128 bytes. */
+  /** The name of a destination of your consumer, 1 to 128 bytes. */
   readonly destination: string;
   /** The body: bytes, a string (sent as UTF-8), or `null` for none. Give either this or `json`. */
   readonly payload?: Uint8Array | string | null | undefined;
@@ -27,7 +27,7 @@ export interface EffectInput {
    * Headers to send. A broker does not get those that it uses itself, such as `CC`, `x-death` and `Nats-…`.
    */
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** The tenant that it belongs to, or `""` for none. Default: the message's tenant in the handler of a declared consumer, otherwise `""`. */
+  /** The tenant that it belongs to, or `""` for none. Default: the message's tenant in a handler, otherwise `""`. */
   readonly tenant?: string | undefined;
   /**
    * Wait at least this many milliseconds before sending. Later effects with the same key wait too. A negative delay means now.
