@@ -10,12 +10,11 @@ const explaining =
   /^(?:err|errors?|error_?(?:code|message|description)|status(?:_?code|_?text)?|verification_?status|result|verdict|reasons?|message|code|details?)$/i;
 const flag = /^(?:is_?)?(?:success|successful|authori[sz]ed|allowed|passed|invalid|failed|failure)$/i;
 
-/** Includes the getters with which a class gives its verdict. `moreGetters` matches the names of further ones. */
-export function fieldsOf(result: object, moreGetters: RegExp = flag): readonly Field[] {
+/** Includes the getters with which a class gives its verdict. */
+export function fieldsOf(result: object): readonly Field[] {
   const inherited = Object.getOwnPropertyDescriptors(Object.getPrototypeOf(result) ?? {});
   const getters = Object.keys(inherited).filter(
-    (name) =>
-      inherited[name]!.get !== undefined && [aboutRequest, flag, moreGetters].some((one) => one.test(name)),
+    (name) => inherited[name]!.get !== undefined && [aboutRequest, flag].some((one) => one.test(name)),
   );
   return [...Object.keys(result), ...getters].map((name) => [name, Reflect.get(result, name)]);
 }
