@@ -39,7 +39,7 @@ export function reportRegularly(
   report: (closed: boolean) => Promise<void>,
   { quietPollMs }: RelayLimits,
 ): () => Promise<void> {
-  const everyMs = quietPollMs > 0 ? Math.min(reportEveryMs, 4 * quietPollMs) : reportEveryMs;
+  const everyMs = Math.min(reportEveryMs, 4 * quietPollMs);
   let reporting = report(false);
   const timer = setInterval(() => {
     reporting = reporting.then(() => report(false));

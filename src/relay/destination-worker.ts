@@ -193,9 +193,8 @@ export class DestinationWorker {
 
   /** This process has stored an effect, which is only given if it is committed. Returns false if polls must find it. */
   offer(effect: NewEffect | undefined): boolean {
-    // A relay that never slows down collects effects between its polls.
-    const isQuiet = this.#context.limits.quietPollMs > 0 && !this.#isScheduled && !this.#pause.isOn;
-    if (!isQuiet || effect === undefined || effect.delayMs !== undefined) return false;
+    if (this.#isScheduled || this.#pause.isOn || effect === undefined || effect.delayMs !== undefined)
+      return false;
     this.#loop.committed(effect);
     return true;
   }

@@ -84,8 +84,11 @@ export interface Destination<Json = unknown> extends DeliveryOptions {
 }
 
 /**
- * A function of yours as a destination. Return nothing if the effect was sent, or return `sent(result)`, `again(error)` or
- * `refused(error)`. If it throws, the effect is sent again, and a PermanentError sends it to quarantine. Any other value is kept as
- * the result of a sent effect, with a warning, unless it plainly reports a failure. See docs/advanced/destinations.md.
+ * A function of yours as a destination. Return `sent()` once the other side has confirmed the effect, or `again(error)` or
+ * `refused(error)`. If it throws, the effect is sent again, and a PermanentError sends it to quarantine. Any other value sends it to
+ * quarantine too. See docs/advanced/destinations.md.
  */
-export type DeliverFunction<Json = unknown> = (effect: Effect<Json>, context: DeliveryContext) => unknown;
+export type DeliverFunction<Json = unknown> = (
+  effect: Effect<Json>,
+  context: DeliveryContext,
+) => Answer | Promise<Answer>;

@@ -13,19 +13,32 @@ import { again, refused, sent, type Answer } from "./answer.ts";
 import type { DeliveryOptions, Destination } from "./destination.ts";
 import type { Effect } from "./effect.ts";
 import { tuned } from "../util/tuning.ts";
-import { destinationNames } from "./destination-names.ts";
-import { checkNames } from "../options/known-options.ts";
+import { destinationRules } from "./destination-rules.ts";
+import { anything, checkOptions, required, type OptionRules } from "../options/option-rules.ts";
 
 export interface InboxDestinationOptions extends DeliveryOptions {
   /** The store of the receiving inbox: another schema, or another database. */
   readonly store: Store;
   /** The consumer that handles the effects as messages. For several consumers, use several destinations. */
   readonly consumer: string;
-  /** The route of that consumer which handles them, or its first former name. Set it if the consumer is declared. */
+  /** The route of that consumer which handles them, or its first former name. Without it, only a route with `""` in its `formerNames` takes them. */
   readonly route?: string | undefined;
   /** How that consumer compares payloads. Default `{ by: "json" }`. */
   readonly fingerprint?: FingerprintOptions | undefined;
 }
+
+const rules: OptionRules<InboxDestinationOptions> = {
+  ...destinationRules,
+  store: required(checkStore),
+  consumer: required((name, field) => {
+    refuseInvisible(field, name as string);
+    checkConsumer(field, name as string);
+  }),
+  route(name, field) {
+    if (name !== "") checkName(field, name as string, 128);
+  },
+  fingerprint: anything,
+};
 
 /** How long to wait for another transaction that stores the same message. */
 const limits = { lockTimeoutMs: 1_000 };
@@ -36,19 +49,9 @@ const limits = { lockTimeoutMs: 1_000 };
  * has another one. Throws `invalid-option`.
  */
 export function inboxDestination(options: InboxDestinationOptions): Destination {
-  checkNames("inboxDestination: ", options, {
-    ...destinationNames,
-    store: true,
-    consumer: true,
-    route: true,
-    fingerprint: true,
-  });
-  refuseInvisible("consumer", options.consumer);
+  checkOptions("inboxDestination: ", options, rules);
   const { store, consumer, route } = options;
   const { lockTimeoutMs } = tuned(options, limits);
-  checkStore(store);
-  checkConsumer("consumer", consumer);
-  if (route !== undefined && route !== "") checkName("route", route, 128);
   const mode = fingerprintMode(options.fingerprint);
   const digestOf = createIdentityDigest(consumer);
 

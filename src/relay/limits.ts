@@ -2,7 +2,7 @@
 export interface RelayLimits {
   /** How often a relay looks for effects, in milliseconds: one small query for all of its idle destinations. */
   readonly pollMs: number;
-  /** How often it looks once nothing has happened for that long, in milliseconds. 0: it never slows down. */
+  /** How often it looks once nothing has happened for that long, in milliseconds. */
   readonly quietPollMs: number;
   /** How long effects that keep coming may wait for each other, in milliseconds. A statement costs little more for many than for one. */
   readonly gatherMs: number;
@@ -12,19 +12,16 @@ export interface RelayLimits {
   readonly holdAtOnce: number;
 }
 
-/** The limits of `createRelay`. */
-export const relayLimits: RelayLimits = Object.freeze({
-  pollMs: 25,
-  quietPollMs: 0,
-  gatherMs: 0,
-  pauseAfter: 5,
-  holdAtOnce: 2_000,
-});
-
 /**
- * The limits of a declared consumer's relay. It finds an effect of another process within half a second.
+ * With these limits, a relay finds an effect of another process within half a second.
  *
  * A handler's effect wakes the relay of its own process. A retry or a delayed effect may also wait up to half a second.
  * While effects keep coming, the relay gathers them for up to 100 ms.
  */
-export const declaredLimits: RelayLimits = Object.freeze({ ...relayLimits, quietPollMs: 460, gatherMs: 100 });
+export const relayLimits: RelayLimits = Object.freeze({
+  pollMs: 25,
+  quietPollMs: 460,
+  gatherMs: 100,
+  pauseAfter: 5,
+  holdAtOnce: 2_000,
+});

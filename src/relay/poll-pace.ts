@@ -51,7 +51,7 @@ export class PollPace {
   async rest(lookedAt: number): Promise<void> {
     const { quietPollMs } = this.#limits;
     const calmMs = lookedAt - this.#stirredAt;
-    this.#isQuiet = quietPollMs > 0 && calmMs >= quietPollMs;
+    this.#isQuiet = calmMs >= quietPollMs;
     const leftMs = lookedAt + Math.min(calmMs, quietPollMs) - performance.now();
     if (leftMs >= 1) await this.#wake.wait(leftMs);
   }

@@ -1,8 +1,6 @@
-import { checkNames } from "../options/known-options.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore, invalidOption } from "../errors.ts";
-import { refuseOption } from "../message/refuse-option.ts";
-import { onceNames, ScheduledCall, type OnceOptions } from "../queue/scheduled-call.ts";
+import { ScheduledCall, type OnceOptions } from "../queue/scheduled-call.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { lastPosition, waits } from "../store/queue/waits.ts";
 import type { Store } from "../store/store.ts";
@@ -76,22 +74,16 @@ export function relayLife(parts: RelayLifeParts): RelayLife {
   }
 
   return {
-    async start(options) {
-      const given = checkNames("start: ", options, { untilDrained: true, ...onceNames }) ?? {};
-      const untilDrained = given.untilDrained ?? false;
-      if (typeof untilDrained !== "boolean") refuseOption("untilDrained must be true or false", untilDrained);
-      if (stopped !== undefined)
-        throw invalidOption(
-          "This relay was stopped, and cannot start again. Make a new one with createRelay.",
-        );
-      const call = ScheduledCall.of(given);
-      if (call !== undefined) return once(call, given);
+    async start(options = {}) {
+      if (stopped !== undefined) throw invalidOption("This relay was stopped, and cannot start again.");
+      const call = ScheduledCall.of(options);
+      if (call !== undefined) return once(call, options);
       await (started ??= parts.start().catch((error: unknown) => {
         started = undefined;
         stopped = undefined;
         throw error;
       }));
-      if (!untilDrained) return;
+      if (options.untilDrained !== true) return;
       try {
         for (const store of await parts.stores()) await drained(store);
       } finally {

@@ -1,9 +1,6 @@
 import { alarmFrom, type Alarm } from "../doctor/alarm.ts";
-import { invalidOption } from "../errors.ts";
 import { createLog } from "../observe/log.ts";
-import { wholeNumber } from "../options/whole-number.ts";
 import { CrashGuard } from "../queue/crash-guard.ts";
-import { checkStore } from "../store/check-store.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { destinationQueue, relayQueue } from "../store/queue/queue-name.ts";
 import { onlyPauses, reportDestinations, type ReportAnswer } from "../store/workers/report.ts";
@@ -29,17 +26,14 @@ export interface RelayParts {
   readonly health: () => Readonly<Record<string, DestinationHealth>>;
 }
 
-/** Checks the options and makes the parts. Starts nothing. */
+/** Checks the destinations and makes the parts. Starts nothing. */
 export function relayParts(
   limits: RelayLimits,
   options: RelayOptions,
   { store, asked }: Pick<RelayContext, "store" | "asked">,
 ): RelayParts {
-  checkStore(store);
-  const names = Object.keys(options.destinations ?? {});
-  if (names.length === 0) throw invalidOption("destinations must have at least one destination.");
-  const leaseMs = wholeNumber("workerLeaseMs", options.workerLeaseMs, 10_000, 100, 86_400_000);
-  const stopTimeoutMs = wholeNumber("stopTimeoutMs", options.stopTimeoutMs, 10_000, 0, 86_400_000);
+  const { workerLeaseMs: leaseMs = 10_000, stopTimeoutMs = 10_000, maxCrashes = 3 } = options;
+  const names = Object.keys(options.destinations);
   const log = createLog(options.logger, store.sealer.seals);
   const queues = names.map(destinationQueue);
   const watch = new StoreWatch(store, log, queues);
@@ -53,7 +47,7 @@ export function relayParts(
     leaseMs: lifeMs,
     // With a short lease, a heartbeat cannot wait for the next look.
     inTransaction: lifeMs >= 6 * limits.quietPollMs ? pace.inTransaction : undefined,
-    maxCrashes: wholeNumber("maxCrashes", options.maxCrashes, 3, 1, 1_000),
+    maxCrashes,
     onError: watch.failed,
   });
   const home = isSchemaStores(options.store) ? options.store.home : store;

@@ -26,9 +26,7 @@ const lastAnswersMs = 2_000;
 /** Sends the effects of many schemas. One poller finds those that have any. */
 export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores: SchemaStores): Relay {
   const log = createLog(options.logger, stores.home.sealer.seals);
-  const shared = Object.entries(options.destinations ?? {}).map(([name, given]) =>
-    shareDestination(name, given),
-  );
+  const shared = Object.entries(options.destinations).map(([name, given]) => shareDestination(name, given));
   const destinations = Object.fromEntries(shared.map(({ name, destination }) => [name, destination]));
   const asked = new Map(shared.map(({ name }) => [name, { until: 0 }]));
   // Checks the options now, and not with the first effect. It never starts.
@@ -100,7 +98,6 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
     calls.forget();
     await stores.list();
     polling = poller.run();
-    if (limits.quietPollMs === 0) return;
     stopListening = onRequest((schema, destination) => {
       if (listed.has(schema) && asked.has(destination)) poller.lookIn(schema, limits.pollMs);
     });

@@ -27,7 +27,7 @@ export function warnOfUnencrypted(
       state.hasWarned = true;
       log.warn(
         `The effect ${showValue(id)} of ${showValue(producer)} for ${showValue(destination)} is not encrypted, although this relay has payloadKeys. ` +
-          "Request effects with your consumer's outbox.send(tx, effect), or give the store of createOutbox the same payloadKeys.",
+          "Request effects with your consumer's outbox.send(tx, effect), and give every process that requests effects the same payloadKeys.",
       );
     }
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { defineConsumer, sent } from "../../src/index.ts";
-import { declaredLimits } from "../../src/relay/limits.ts";
+import { relayLimits } from "../../src/relay/limits.ts";
 import { PollPace } from "../../src/relay/poll-pace.ts";
 import type { Connection } from "../../src/store/connection.ts";
 import { onRequest } from "../../src/store/effects/requests.ts";
@@ -20,7 +20,7 @@ test("a quiet relay writes its heartbeat and its reports in one transaction, and
   const outbox = await testOutbox(t);
   const arrived: string[] = [];
   const deliver = ({ id }: { readonly id: string }) => (arrived.push(id), sent());
-  await startRelay(t, outbox, { there: deliver, elsewhere: deliver }, { limits: declaredLimits });
+  await startRelay(t, outbox, { there: deliver, elsewhere: deliver });
   const versions = async () =>
     (await outbox.pool.query<{ id: string }>("select xmin::text as id from worker")).rows.map(({ id }) => id);
   await until(versions, (ids) => ids.length === 3 && new Set(ids).size === 1);
@@ -37,7 +37,7 @@ test("a quiet relay writes its heartbeat and its reports in one transaction, and
 
 test("a quiet relay goes on with its heartbeat while its look waits for a locked table", async (t) => {
   const outbox = await testOutbox(t);
-  await startRelay(t, outbox, { there: () => sent() }, { limits: declaredLimits });
+  await startRelay(t, outbox, { there: () => sent() });
   const leaseSql = "select lease_until::text as until from worker where report is null";
   const lease = async () => (await outbox.pool.query<{ until: string }>(leaseSql)).rows[0]!.until;
   const seen = new Set<string>();
@@ -52,7 +52,7 @@ test("a quiet relay goes on with its heartbeat while its look waits for a locked
 
 test("work that waits for a look shares its transaction, and a stir ends the wait for that look", async (t) => {
   const { store } = await testOutbox(t);
-  const pace = new PollPace(store, { ...declaredLimits, quietPollMs: hourMs });
+  const pace = new PollPace(store, { ...relayLimits, quietPollMs: hourMs });
   const resting = pace.rest(performance.now() + hourMs);
   const riders = [pace.inTransaction(transactionOf), pace.inTransaction(transactionOf)];
   const look = await pace.carry(transactionOf);

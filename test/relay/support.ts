@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { EffectInput } from "../../src/outbox/effect.ts";
 import { createRelay, type Relay, type RelayOptions } from "../../src/relay/create-relay.ts";
-import { relayLimits, type RelayLimits } from "../../src/relay/limits.ts";
+import type { RelayLimits } from "../../src/relay/limits.ts";
 import { settle, type Verdict } from "../../src/store/effects/settle.ts";
 import { destinationQueue } from "../../src/store/queue/queue-name.ts";
 import { openSlots } from "../../src/store/queue/slots.ts";
@@ -99,10 +99,7 @@ export async function startRelay(
 ): Promise<Relay> {
   const { logger } = keepLog();
   const relay = createRelay(
-    withTuning(
-      { store, destinations, logger, stopTimeoutMs: 2_000, ...options },
-      { ...relayLimits, ...limits },
-    ),
+    withTuning({ store, destinations, logger, stopTimeoutMs: 2_000, ...options }, { ...limits }),
   );
   onTestEnd(t, () => relay.stop());
   await relay.start();
