@@ -1,13 +1,13 @@
 // A recipe of docs/operations/adopting.md, which has the steps for its rollout.
-import { retryIn, type HandlerTx, type Inbox, type Message } from "transactional-inbox";
+import { retryIn, type HandlerTx, type Message, type Route } from "transactional-inbox";
 
 /**
  * Stores each id under the consumer's old name too, in the handler's transaction. So the handler runs only for a message that is new under
- * both names. `old` is a lower-level inbox with the old name: `createInbox({ store: postgres(pool), consumer: "accounting" })`.
+ * both names. `old` is a route of the consumer with the old name, without a format: `accounting.route("renamed")`.
  */
 export const withOldConsumer =
   <M extends Message, C extends { tx: HandlerTx }>(
-    old: Inbox,
+    old: Route,
     handler: (message: M, context: C) => unknown,
   ) =>
   async (message: M, context: C) => {

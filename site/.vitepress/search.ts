@@ -27,7 +27,7 @@ export const search: DefaultTheme.Config["search"] = {
         boost: { title: 3, titles: 1.5, text: 2 },
         // Core pages come first, then other guides, and then what is generated or tells history.
         boostDocument: (id: string) => {
-          if (/^\/(?:reference\/(?:api|options|cli)|repository\/|guides|lower-level)/.test(id)) return 0.4;
+          if (/^\/(?:reference\/(?:api|options|cli)|repository\/|guides)/.test(id)) return 0.4;
           return /^\/[^/#]+#/.test(id) ? 1.25 : 1;
         },
       },

@@ -16,7 +16,7 @@ const pages = readdirSync(dist, { recursive: true, encoding: "utf8" }).filter((p
   path.endsWith(".html"),
 );
 const withScripts = ["index.html", "handlers.html", "reference/cli.html", "reference/options/consumer.html"];
-const isCore = (path: string): boolean => !/\/|^(?:architecture|lower-level)\./.test(path);
+const isCore = (path: string): boolean => !/\/|^architecture\./.test(path);
 
 test("the site at 1,440 pixels", async (t) => {
   const server = express()
