@@ -14,6 +14,7 @@ import type { Store } from "../store/store.ts";
 import { tuning } from "../util/tuning.ts";
 import { withAnswerLimit } from "./database/answer-limit.ts";
 import { loadConfig, type Config } from "./loader/config.ts";
+import type { DeclaredModule } from "./loader/load-consumer.ts";
 import { openPool, type OpenOptions } from "./database/database.ts";
 import { isSeveral } from "./database/each-schema.ts";
 import { UsageError } from "./exit-codes.ts";
@@ -52,7 +53,7 @@ export const storeCommand = (name: string, description: string, notes?: string):
     .addOption(
       new Option(
         "--config <module>",
-        "a module that exports payloadKeys, redact or destinations (default: INBOX_CONFIG)",
+        "a module that exports payloadKeys, redact or redactHeaders (default: INBOX_CONFIG)",
       ),
     );
 
@@ -69,6 +70,12 @@ export const decisionCommand = (name: string, description: string, notes?: strin
     .option("--dry-run", "show what would happen without changing anything")
     .option("--why <reason>", "the reason to record")
     .option("--by <name>", "the name to record (default: your system user name)");
+
+/** Returns the consumer's module, for a command that cannot work without it. Throws a usage error. */
+export function neededModule({ declared }: Io): DeclaredModule {
+  if (declared !== undefined) return declared;
+  throw new UsageError("This command needs your consumer. Give its module with --module.");
+}
 
 /** What a command works with. */
 export interface Opened {

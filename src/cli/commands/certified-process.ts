@@ -1,7 +1,7 @@
 import { fork, type ChildProcess } from "node:child_process";
 import { notYet, type Consumer, type Deliveries, type Report } from "../../testing/consumer.ts";
 import { HandlerFailed } from "../../testing/play.ts";
-import { exitCodes, UsageError } from "../exit-codes.ts";
+import { exitCodes } from "../exit-codes.ts";
 
 /** What the parent asks of the process that has the handler, one question at a time. */
 type Question =
@@ -12,7 +12,7 @@ type Question =
 type Reply =
   | { readonly kind: "alive" }
   | { readonly kind: "done"; readonly report: Report | undefined }
-  | { readonly kind: "failed"; readonly text: string; readonly wrongUsage: boolean };
+  | { readonly kind: "failed"; readonly text: string };
 
 const beatMs = 1_000;
 const silentMs = 20_000;
@@ -34,7 +34,7 @@ export async function serveParent(load: () => Promise<Consumer>): Promise<void> 
     };
     answer().then(reply, (error: unknown) => {
       const text = error instanceof Error ? error.message : String(error);
-      reply({ kind: "failed", text, wrongUsage: error instanceof UsageError });
+      reply({ kind: "failed", text });
     });
   });
   process.once("disconnect", () => process.exit(exitCodes.failed));
@@ -89,7 +89,7 @@ export function consumerInChild(args: readonly string[]): Consumer {
         if (reply.kind === "alive") return wait();
         end();
         if (reply.kind === "done") return resolve(reply.report);
-        reject(reply.wrongUsage ? new UsageError(reply.text) : new HandlerFailed(reply.text));
+        reject(new HandlerFailed(reply.text));
       };
       const end = (): void => {
         clearTimeout(timer);

@@ -1,7 +1,7 @@
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 import { findIgnored, type ApplyCounts, type ApplyReport } from "../../consumer/apply-ignored.ts";
 import { homeName, isSchemaStores } from "../../store/many-schemas/schema-stores.ts";
-import { confirmAtMost, deciderOf, decisionCommand, type DecisionOptions } from "../command.ts";
+import { confirmAtMost, deciderOf, decisionCommand, neededModule, type DecisionOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { routeOption, time, wholeNumber } from "../flags/options.ts";
 import type { Io } from "../io.ts";
@@ -13,7 +13,6 @@ interface Options extends DecisionOptions {
   readonly route?: string;
   readonly type?: string;
   readonly since?: Date;
-  readonly from?: Date;
   readonly until?: Date;
   readonly atMost?: number;
 }
@@ -41,18 +40,16 @@ export const historyApplyCommand = (io: Io): Command =>
     .addOption(routeOption())
     .option("--type <type>", "only messages of this type")
     .option("--since <time>", "only messages ignored at or after this time", time)
-    .addOption(new Option("--from <time>").argParser(time).conflicts("since").hideHelp())
     .option("--until <time>", "only messages ignored before this time", time)
     .option("--at-most <n>", "run nothing if more messages match", wholeNumber(0, 1e12))
     .action((options: Options) => applyIgnored(io, options));
 
 async function applyIgnored(io: Io, options: Options): Promise<void> {
-  const { since: from = options.from, until, type, atMost, schema, json } = options;
-  if (io.declared === undefined)
-    throw new UsageError("Give the module of the consumer with --module. Its handler gets the messages.");
+  const { since: from, until, type, atMost, schema, json } = options;
+  const module = neededModule(io);
   const advise = adviser(io, schema);
-  const { name } = io.declared.route(options.route);
-  const { consumer, parts } = await io.declared.connect(io, "existing");
+  const { name } = module.route(options.route);
+  const { consumer, parts } = await module.connect(io, "existing");
   const many = isSchemaStores(parts.store) ? parts.store : undefined;
   // What the schema `inbox` has ignored counts for the schema of its tenant.
   if (many && schema === homeName) {

@@ -19,13 +19,14 @@ import {
   givenFormat,
   lacksProducer,
   producerMissing,
+  type IdentityOptions,
 } from "../flags/identity-options.ts";
 import type { Io } from "../io.ts";
 import { moduleOption, wholeNumber } from "../flags/options.ts";
 import { CommandInput, maxDocumentBytes } from "../input/read-input.ts";
-import type { RunSourceOptions } from "../input/run-source.ts";
+import type { SourceFlags } from "../input/run-source.ts";
 
-interface Options extends Omit<RunSourceOptions, "source"> {
+interface Options extends IdentityOptions, SourceFlags {
   readonly fingerprint?: "bytes" | "json";
   readonly except?: readonly string[];
   readonly json?: true;

@@ -45,32 +45,39 @@ const has = ({ command }: Call, flag: string): boolean => command.options.some((
 export const filtersByRoute = ({ words }: Call): boolean =>
   words[0] === "quarantine" || words[0] === "waiting" || words.join(" ") === "history list";
 
-/** Loads the declared consumer that a command line names: by `--module`, in place of a handler, or as its configuration. */
+/**
+ * Loads the declared consumer that a command line names: by `--module`, as an argument, or as its configuration. Throws a usage error
+ * for a module that should declare a consumer and does not.
+ */
 export async function declaredIn(call: Call, env: Io["env"]): Promise<DeclaredModule | undefined> {
   const { command, operands, values, words } = call;
-  // `inbox certify` loads a plain handler only in a process that it can kill.
-  if (!has(call, "--module") && values["route"] === undefined) return undefined;
-  const at = command.registeredArguments.findIndex((one) => one.name().startsWith("handler"));
-  const handlers = [...(at < 0 ? [] : operands.slice(at)), values["handler"] ?? []].flat();
+  const path = operands[command.registeredArguments.findIndex((one) => one.name() === "module")];
   const config = values["config"] ?? (has(call, "--schema") ? env["INBOX_CONFIG"] : undefined);
   const { module } = values;
   let found = module === undefined ? undefined : await loadConsumer(module);
-  if (module !== undefined && found === undefined)
-    throw new UsageError(`${module} declares no consumer. Write: export default defineConsumer({ … }).`);
-  for (const path of handlers) found ??= await loadConsumer(path);
+  if (module !== undefined && found === undefined) throw noConsumerIn(module);
+  if (path !== undefined) found ??= await loadConsumer(path);
   // A command that needs its configuration reports the error itself.
   if (config) found ??= await loadConsumer(config).catch(() => undefined);
+  if (path === undefined) return found;
   // Only a replay runs another handler than the route's.
-  const other = found && handlers.find((path) => resolve(path) !== resolve(found.path));
-  if (other === undefined || words[0] === "replay") return found;
-  await found?.close();
-  throw new UsageError(`${found?.path} declares a consumer with its handlers. Leave out ${other}.`);
+  const isReplay = words[0] === "replay";
+  if (found === undefined)
+    throw noConsumerIn(
+      path,
+      isReplay ? " If it has a correction or a rebuild, add your consumer with --module." : "",
+    );
+  if (isReplay || resolve(path) === resolve(found.path)) return found;
+  await found.close();
+  throw new UsageError(`${found.path} declares a consumer with its handlers. Leave out ${path}.`);
 }
+
+const noConsumerIn = (path: string, more = ""): UsageError =>
+  new UsageError(`${path} declares no consumer. Write: export default defineConsumer({ … }).${more}`);
 
 /** These serve all schemas of a consumer at the same time. */
 const together = ["run", "relay", "console"];
 const needConsumer = [
-  "run",
   "erase",
   "erase matching",
   "reconcile",
@@ -80,7 +87,6 @@ const needConsumer = [
 ];
 const ofFormat =
   /^--(identity|producer|decoder|fingerprint|except|(id|key|type|time|tenant)-(path|header)|id-rule)$/;
-const ofRun = /^--(lanes|max-batch|handler-version|id-time)$/;
 
 /** Returns the command line with the flags that the module states. Throws a usage error for a flag that contradicts the module. */
 export function withDeclaredFlags(call: Call, module: DeclaredModule): readonly string[] {
@@ -91,8 +97,7 @@ export function withDeclaredFlags(call: Call, module: DeclaredModule): readonly 
     command.getOptionValueSource(option) === "cli" ? values[option] : undefined;
   for (const option of command.options) {
     const flag = option.long ?? "";
-    const isStated = (has(call, "--identity") && ofFormat.test(flag)) || (name === "run" && ofRun.test(flag));
-    if (isStated && given(option.attributeName()) !== undefined)
+    if (name === "identify" && ofFormat.test(flag) && given(option.attributeName()) !== undefined)
       throw new UsageError(`${flag} cannot be given with ${module.path}. State this in the module.`);
   }
   const added: string[] = [];

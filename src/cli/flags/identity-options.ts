@@ -45,7 +45,7 @@ export interface IdentityOptions extends Omit<PartOptions, "tenantFrom" | "typeF
   readonly routeFormat?: Format;
 }
 
-/** The same options for all commands that read messages. */
+/** Adds the options with which `inbox identify` tries a format that no route declares. */
 export const addIdentityOptions = (command: Command): Command =>
   command
     .addOption(routeOption())

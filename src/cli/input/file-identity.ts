@@ -1,4 +1,3 @@
-import { PassThrough, pipeline, Readable } from "node:stream";
 import {
   capturedDeliveries,
   documentDeliveries,
@@ -50,26 +49,17 @@ export async function beginningOfInput(input: CommandInput, maxBytes: number): P
   return needsMore(beginning) ? input.whole(maxBytes) : beginning;
 }
 
-/**
- * The same, without reading the rest of the file. Throws `source-failed` if it cannot be read, and a usage error if the format of a
- * JSON document over the limit would have to be guessed.
- */
+/** The same, without reading the rest of the file. Throws `source-failed` if it cannot be read. */
 export async function beginningOfFile(
   path: string,
-  guess: boolean,
   maxBytes: number = maxDocumentBytes,
 ): Promise<Uint8Array> {
   const input = await openFile(path);
   try {
-    let beginning = await input.read(0, beginningBytes);
+    const beginning = await input.read(0, beginningBytes);
     if (!needsMore(beginning) || !looksLikeJson(beginning)) return beginning;
     const size = await input.size();
-    if (size <= maxBytes) return await input.read(0, size);
-    if (!guess) return beginning;
-    // It may be a long first line of many.
-    if (!isSpread(beginning)) beginning = await input.read(0, 16 * beginningBytes);
-    if (needsMore(beginning)) throw tooLarge(path, maxBytes);
-    return beginning;
+    return size <= maxBytes ? await input.read(0, size) : beginning;
   } finally {
     await input.close();
   }
@@ -93,28 +83,6 @@ function describeUnknown(file: string, beginning: Uint8Array, first: string): st
     ? " If this array has over 10,000 items, put each on a line: jq -c '.[]' FILE"
     : "";
   return `${file} does not begin with messages of a known format. Say where their id is: --identity, --id-path or --id-header.${array}`;
-}
-
-/**
- * Reads a stream until its first line is complete. A pipe hands over what was written so far, which may be half a line.
- * `whole` is the stream from its beginning; read that one.
- */
-export async function beginningOfStream(
-  stream: Readable,
-): Promise<{ readonly beginning: Uint8Array; readonly whole: Readable }> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of stream.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-    chunks.push(chunk);
-    bytes += chunk.length;
-    if (!chunk.includes(lineFeed) && bytes < maxDocumentBytes) continue;
-    const whole = new PassThrough();
-    for (const one of chunks) whole.write(one);
-    // If either of them fails or is closed, so is the other one.
-    pipeline(stream, whole, () => undefined);
-    return { beginning: Buffer.concat(chunks), whole };
-  }
-  return { beginning: Buffer.concat(chunks), whole: Readable.from(chunks) };
 }
 
 /**
@@ -147,7 +115,7 @@ export function chooseIdentity(
     for (const warning of ignoredFlags(given.name, options)) say(warning);
     return identityBy(given);
   }
-  // Whatever comes later is guessed by the next run.
+  // An empty file has no messages in any format.
   if (text.trim() === "")
     return { name: "cloudevents", format: forCaptures(formatByName("cloudevents")), whole: false };
   const parts = spread ? [text] : text.split("\n", guessedLines);

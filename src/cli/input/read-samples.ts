@@ -7,7 +7,7 @@ import { decodeAll } from "../../message/formats/undecoded.ts";
 import { isRejected, type MessageInput, type Received } from "../../message/message.ts";
 import { beginningOf, chooseIdentity, deliveriesIn, type FileIdentity } from "./file-identity.ts";
 import { rejectMessage } from "../../message/reject-message.ts";
-import type { IdentityOptions } from "../flags/identity-options.ts";
+import type { Format } from "../../message/formats/format.ts";
 import { UsageError } from "../exit-codes.ts";
 import { counted } from "../output/table.ts";
 import { restoreExported } from "../../message/formats/exported.ts";
@@ -18,18 +18,19 @@ const mostMessages = 200;
 const mostErrors = 5;
 
 /**
- * Reads messages as `inbox run` does. Nobody needs to name the producer of a sample. Throws a usage error that names each line
- * that is not a message.
+ * Reads messages as `inbox run` does. If the route has no format, it is guessed from the first lines. Throws a usage error that names
+ * each line that is not a message.
  */
 export async function readSamples(
   path: string,
-  options: IdentityOptions,
+  routeFormat: Format | undefined,
   say: (text: string) => void,
 ): Promise<readonly MessageInput[]> {
   if (!existsSync(path)) throw new UsageError(`There is no file ${path}.`);
   const bytes = await new CommandInput(path).whole();
   const channel = basename(path);
-  const identity = chooseIdentity(channel, beginningOf(bytes), { ...options, usualProducer: "sample" }, say);
+  const options = routeFormat ? { routeFormat } : { usualProducer: "sample" };
+  const identity = chooseIdentity(channel, beginningOf(bytes), options, say);
   if (typeof identity === "string" && (isSpread(bytes) || foreignFormat(bytes)))
     throw new UsageError(identity);
   const received =

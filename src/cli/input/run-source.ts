@@ -1,50 +1,36 @@
 import type { Command } from "commander";
 import { statSync } from "node:fs";
 import { basename } from "node:path";
-import type { Readable } from "node:stream";
 import { documents } from "../../brokers/files/documents.ts";
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import { ndjson } from "../../brokers/files/ndjson.ts";
 import type { Source } from "../../inbox/source.ts";
-import {
-  beginningOfFile,
-  beginningOfStream,
-  captured,
-  chooseIdentity,
-  type FileIdentity,
-} from "./file-identity.ts";
+import type { Format } from "../../message/formats/format.ts";
+import { beginningOfFile, captured, chooseIdentity, type FileIdentity } from "./file-identity.ts";
 import { UsageError } from "../exit-codes.ts";
-import {
-  addIdentityOptions,
-  givenFormat,
-  ignoredFlags,
-  lacksProducer,
-  producerMissing,
-  type IdentityOptions,
-} from "../flags/identity-options.ts";
-import { wholeNumber } from "../flags/options.ts";
+import { routeOption, wholeNumber } from "../flags/options.ts";
 
-export interface RunSourceOptions extends IdentityOptions {
-  readonly source: string;
+/** The values of `addSourceOptions`. */
+export interface SourceFlags {
+  readonly route?: string;
   readonly tenant?: string | undefined;
   readonly maxLineBytes?: number;
   readonly maxFileBytes?: number;
 }
 
-export const defaultLanes = 4;
+/** A source, and the format of the route that reads it. */
+export interface RunSourceOptions extends SourceFlags {
+  readonly source: string;
+  readonly routeFormat: Format;
+}
 
-/** Adds the options of the commands that run a handler on a source. */
+/** Adds the options of the commands that give a source to a route. */
 export const addSourceOptions = (command: Command): Command =>
-  addIdentityOptions(command)
+  command
+    .addOption(routeOption())
     .option("--tenant <name>", "the tenant of all messages")
     .option("--max-line-bytes <n>", "reject longer lines", wholeNumber(1, 512 * 1024 * 1024))
-    .option("--max-file-bytes <n>", "reject larger documents", wholeNumber(1, 1024 * 1024 * 1024))
-    .option("--handler-version <text>", "a version to record with each applied message")
-    .option(
-      "--lanes <n>",
-      `how many transactions run at once (default: ${defaultLanes})`,
-      wholeNumber(1, 64),
-    );
+    .option("--max-file-bytes <n>", "reject larger documents", wholeNumber(1, 1024 * 1024 * 1024));
 
 /** What a run tells of its source. */
 export interface RunProgress {
@@ -69,19 +55,16 @@ export interface RunSourcePlan {
 
 /**
  * The source that the options mean: a file of lines, or whole documents. Throws a usage error for options that do not fit
- * together, and for a file whose messages cannot be named.
+ * together, and for a file that is not text.
  */
 export async function planSource(
   options: RunSourceOptions,
   say: (text: string) => void,
 ): Promise<RunSourcePlan> {
   const { source: from, tenant, maxLineBytes, maxFileBytes } = options;
-  const { name, format, whole, stdin } = await identityOf(options, say);
-  if (lacksProducer(name, options)) throw new UsageError(producerMissing);
+  const { format, whole } = await identityOf(options, say);
   if (whole && from === "-")
-    throw new UsageError(`Stdin is read line by line, and ${name} has whole documents: give a file.`);
-  if (tenant !== undefined && options.tenantPath !== undefined)
-    throw new UsageError("Give either --tenant or --tenant-path.");
+    throw new UsageError(`Stdin is read line by line, and ${format.name} has whole documents: give a file.`);
   if (whole && maxLineBytes !== undefined)
     say("warning: --max-line-bytes is ignored, because whole documents are read.");
   if (!whole && maxFileBytes !== undefined)
@@ -98,10 +81,8 @@ export async function planSource(
   }
 
   function openLines(checkpoints: CheckpointStore, onNotice: (text: string) => void): RunSource {
-    // By its name, which lets the source read structured events without looking for a capture.
-    const identity =
-      name === "cloudevents" && (options.decode ?? options.routeFormat) === undefined ? name : format;
-    const source = ndjson({ from: stdin ?? from, identity, tenant, maxLineBytes, checkpoints, onNotice });
+    const input = from === "-" ? process.stdin : from;
+    const source = ndjson({ from: input, identity: format, tenant, maxLineBytes, checkpoints, onNotice });
     const size = from === "-" ? undefined : statSync(from, { throwIfNoEntry: false })?.size;
     const progress = (): RunProgress => {
       const { unsettled, ignored, settledTo } = source.progress();
@@ -113,29 +94,16 @@ export async function planSource(
   return { open: whole ? openDocuments : openLines };
 }
 
-/** How the messages are named, and for `-` the stream to read them from. */
+/** Finds out whether the source has lines or whole documents. */
 async function identityOf(
-  options: RunSourceOptions,
+  { source: from, routeFormat, maxFileBytes }: RunSourceOptions,
   say: (text: string) => void,
-): Promise<FileIdentity & { readonly stdin?: Readable }> {
-  const { source: from } = options;
-  const given = givenFormat(options);
-  if (given !== undefined && lacksProducer(given.name, options)) throw new UsageError(producerMissing);
-  const choose = (name: string, beginning: Uint8Array): FileIdentity => {
-    const identity = chooseIdentity(name, beginning, options, say);
-    if (typeof identity === "string") throw new UsageError(identity);
-    return identity;
-  };
-  if (from === "-") {
-    if (given !== undefined) return { ...choose("stdin", new Uint8Array()), stdin: process.stdin };
-    const { beginning, whole } = await beginningOfStream(process.stdin);
-    return { ...choose("stdin", beginning), stdin: whole };
-  }
-  if (statSync(from, { throwIfNoEntry: false })?.isDirectory() !== true)
-    return choose(basename(from), await beginningOfFile(from, given === undefined, options.maxFileBytes));
-  if (given !== undefined) {
-    for (const warning of ignoredFlags(given.name, options)) say(warning);
-    return { ...given, whole: true };
-  }
-  throw new UsageError(`${from} is a directory: --identity must say what its files are.`);
+): Promise<Omit<FileIdentity, "name">> {
+  const isStdin = from === "-";
+  if (!isStdin && statSync(from, { throwIfNoEntry: false })?.isDirectory() === true)
+    return { format: routeFormat, whole: true };
+  const beginning = isStdin ? new Uint8Array() : await beginningOfFile(from, maxFileBytes);
+  const identity = chooseIdentity(basename(from), beginning, { routeFormat }, say);
+  if (typeof identity === "string") throw new UsageError(identity);
+  return identity;
 }

@@ -9,13 +9,9 @@ import { UsageError } from "../exit-codes.ts";
 export interface Config extends RedactionOptions {
   /** As given to `postgres(pool, { payloadKeys })`. */
   readonly payloadKeys?: PayloadKeys | undefined;
-  /** What `inbox relay` sends to. */
-  readonly destinations?: unknown;
-  /** How `inbox relay` works. */
-  readonly relay?: unknown;
 }
 
-const names = ["payloadKeys", "redact", "redactHeaders", "destinations", "relay"];
+const names = ["payloadKeys", "redact", "redactHeaders"];
 
 /**
  * Loads settings from a module, so that keys can come from anywhere and are never on a command line. Throws a usage error for
@@ -28,11 +24,8 @@ export async function loadConfig(io: Io, path: string | undefined): Promise<Conf
   const config = isOwn ? {} : configIn(file, await importModule(file));
   if (declared === undefined) return config;
   const { payloadKeys } = declared.definition;
-  if (
-    (config.payloadKeys ?? payloadKeys) !== payloadKeys ||
-    (config.destinations ?? config.relay) !== undefined
-  )
-    throw new UsageError(`${file} contradicts ${declared.path}, which states the keys and the destinations.`);
+  if ((config.payloadKeys ?? payloadKeys) !== payloadKeys)
+    throw new UsageError(`${file} contradicts ${declared.path}, which states the keys.`);
   const { redact, redactHeaders } = declared.exports;
   return { ...configIn(declared.path, { redact, redactHeaders }), ...config, payloadKeys };
 }

@@ -51,7 +51,7 @@ export class DeclaredModule {
     throw new UsageError(`Give --route with one of the routes of ${this.path}: ${names.join(", ")}.`);
   }
 
-  /** Returns a command's options with the format and the tenant of its route, for `planSource` and `givenFormat`. Throws a usage error. */
+  /** Returns a command's options with the format and the tenant of its route, for `planSource` and `chooseIdentity`. Throws a usage error. */
   reading<Options extends { readonly route?: string | undefined; readonly tenant?: string | undefined }>(
     options: Options,
     { storesIds = true } = {},
