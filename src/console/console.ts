@@ -5,8 +5,14 @@ import { definitionOf, isConsumer, openPartsOf, type Consumer } from "../consume
 import { EntryRoutes } from "../consumer/entry-route.ts";
 import type { OpenConsumer } from "../consumer/open-consumer.ts";
 import { invalidOption, InboxError } from "../errors.ts";
-import { checkNames } from "../options/known-options.ts";
-import { showValue } from "../message/show-value.ts";
+import {
+  anything,
+  aText,
+  checkOptions,
+  mustBe,
+  required,
+  type OptionRules,
+} from "../options/option-rules.ts";
 import { createLog, type Log, type Logger } from "../observe/log.ts";
 import { adminWith } from "../operate/admin.ts";
 import { createRedaction, type RedactionOptions } from "../operate/redact.ts";
@@ -40,7 +46,7 @@ import { style } from "./style.ts";
 import { tenantPage } from "./tenant-page.ts";
 import { decideTry, tryPage } from "./try-page.ts";
 import { readTypedQuery } from "./typed-query.ts";
-import type { Operator, TryHandler, Visit } from "./visit.ts";
+import type { Operator, Visit } from "./visit.ts";
 import { waiting } from "./waiting.ts";
 import { decidePause, pausePage } from "./pause-page.ts";
 import { hidingStore } from "../operate/hiding-store.ts";
@@ -56,8 +62,6 @@ export interface ConsoleOptions extends RedactionOptions {
   readonly basePath?: string | undefined;
   /** The name of your system, shown at the top. */
   readonly title?: string | undefined;
-  /** For each consumer whose handler can be tried: `{ accounting: (message) => inbox.dryRun(message, handler) }`. */
-  readonly dryRun?: Readonly<Record<string, TryHandler>> | undefined;
   /** Takes what the console logs. Default: warnings and errors go to stderr. */
   readonly logger?: Logger | undefined;
 }
@@ -67,6 +71,20 @@ export interface ConsumerConsoleOptions extends Omit<ConsoleOptions, "store"> {
   /** The result of `defineConsumer`, instead of `store`. Dry runs and repairs use the route of each entry. */
   readonly consumer: Consumer;
 }
+
+const rules: OptionRules<ConsoleOptions & ConsumerConsoleOptions> = {
+  store: anything,
+  consumer: anything,
+  who: required(mustBe("a function that says who sends a request", (who) => typeof who === "function")),
+  basePath: mustBe(
+    "a path such as /ops/inbox",
+    (path) => typeof path === "string" && /^(?:\/[\w.~-]+)*$/.test(path),
+  ),
+  title: aText,
+  logger: anything,
+  redact: anything,
+  redactHeaders: anything,
+};
 
 /** Edited payloads come back with the form, and each byte can take three characters. */
 const bodyLimits = { maxBodyBytes: 4_000_000, bodyTimeoutMs: 30_000 };
@@ -119,16 +137,12 @@ const pages: Readonly<Record<string, (visit: Visit) => Page | Promise<Page | str
 export function inboxConsole(
   options: ConsoleOptions | ConsumerConsoleOptions,
 ): (request: Request) => Promise<Response> {
+  checkOptions<Partial<ConsoleOptions & ConsumerConsoleOptions>>("", options, rules);
   if (!("consumer" in options)) return consoleOfAll(options, undefined);
   const { consumer, ...rest } = options;
   if (!isConsumer(consumer) || "store" in rest)
     throw invalidOption("Pass either store or consumer (the result of defineConsumer).");
-  checkOptions(rest);
-  createRedaction(rest);
-  if (Object.hasOwn(rest.dryRun ?? {}, consumer.name))
-    throw invalidOption(
-      "dryRun is for other consumers. A declared consumer's entries are tried with their routes.",
-    );
+  createRedaction({ redact: rest.redact, redactHeaders: rest.redactHeaders });
   const { logger, payloadKeys } = definitionOf(consumer);
   const log = createLog(rest.logger ?? logger, payloadKeys !== undefined);
   return async (request) => {
@@ -171,26 +185,6 @@ function consoleOfAll(
   };
 }
 
-function checkOptions(options: Omit<ConsoleOptions, "store"> & Partial<ConsoleOptions>): void {
-  checkNames("", options, {
-    store: true,
-    who: true,
-    basePath: true,
-    title: true,
-    dryRun: true,
-    logger: true,
-    redact: true,
-    redactHeaders: true,
-  });
-  const { who, basePath = "" } = options;
-  if (typeof who !== "function")
-    throw invalidOption(
-      "who must be a function that says who sends a request: see docs/operations/console.md.",
-    );
-  if (!/^(?:\/[\w.~-]+)*$/.test(basePath))
-    throw invalidOption(`basePath must be a path such as /ops/inbox; got ${showValue(basePath)}.`);
-}
-
 interface Place {
   readonly stores?: SchemaStores;
   readonly schemasPath?: string;
@@ -203,9 +197,8 @@ function consoleOf(
   store: Store,
   { stores, schemasPath, declared }: Place,
 ): (request: Request) => Promise<Response> {
-  checkOptions(options);
   checkStore(store);
-  const { who, basePath = "", title = "", dryRun = {}, redact, redactHeaders } = options;
+  const { who, basePath = "", title = "", redact, redactHeaders } = options;
   const routes = declared && new EntryRoutes(declared.parts, store);
   const admin = adminWith({ store, redact, redactHeaders }, routes?.checksOf);
   const redaction = createRedaction({ redact, redactHeaders });
@@ -214,7 +207,6 @@ function consoleOf(
     store: hidingStore(store, redaction),
     admin,
     redaction,
-    dryRun,
     routes,
     title,
     basePath,

@@ -4,7 +4,7 @@ import type { ShownEntry } from "../operate/show-entry.ts";
 import { entry } from "./entry.ts";
 import { refusal, type Page } from "./page.ts";
 import { editable, sentBack } from "./payload-form.ts";
-import { handlerOf, link, type Visit } from "./visit.ts";
+import { link, routesFor, type Visit } from "./visit.ts";
 
 /**
  * Does what the form of an entry asks for, and returns the address of the page that shows it. If it is refused, nothing happens, and the page
@@ -25,7 +25,7 @@ export async function decideEntry(visit: Visit, id: string, form: URLSearchParam
       const diff = changed
         ? (await admin.previewRepair(id, { ...changes, notArrived: true })).diff
         : "The payload stays the same.";
-      const tried = await handlerOf(visit, shown)?.(await admin.repairedMessage(id, changes));
+      const tried = await routesFor(visit, shown)?.dryRun(shown, await admin.repairedMessage(id, changes));
       return await entry(visit, id, { form, diff, tried });
     }
     if (kind !== "retry" && kind !== "discard")

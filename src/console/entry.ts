@@ -13,7 +13,7 @@ import { bar, empty, facts, is, notice, type Page } from "./page.ts";
 import { editable } from "./payload-form.ts";
 import { payloadView } from "./payload-view.ts";
 import { clock, counted, problem, short, time } from "./show.ts";
-import { handlerOf, link, type Visit } from "./visit.ts";
+import { link, routesFor, type Visit } from "./visit.ts";
 
 const mostBehind = 1_000;
 
@@ -91,7 +91,7 @@ function payloadPart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): H
   return html`<section>${bar(html`<label for="payload">Payload to retry with</label>`, command)}
 <textarea id="payload" name="payload" form="decide" rows="12" spellcheck="false" aria-describedby="hidden">
 ${exact(edited)}</textarea>
-<div class="bar under"><p class="dim" id="hidden">${text.includes("***") && `Hidden parts keep their values: leave "***" as it is.`}</p> <button form="decide" formnovalidate name="do" value="try">${handlerOf(visit, shown) === undefined ? "Compare" : "Dry run"}</button></div></section>`;
+<div class="bar under"><p class="dim" id="hidden">${text.includes("***") && `Hidden parts keep their values: leave "***" as it is.`}</p> <button form="decide" formnovalidate name="do" value="try">${routesFor(visit, shown) === undefined ? "Compare" : "Dry run"}</button></div></section>`;
 }
 
 async function decidePart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): Promise<Html> {

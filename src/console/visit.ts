@@ -1,6 +1,4 @@
 import type { EntryRoutes } from "../consumer/entry-route.ts";
-import type { DryRun } from "../inbox/calls/dry-run.ts";
-import type { Message } from "../message/message.ts";
 import type { Admin } from "../operate/admin-types.ts";
 import type { Redaction } from "../operate/redact.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
@@ -16,15 +14,11 @@ export interface Operator {
   readonly may: "read" | "decide";
 }
 
-/** Tries the handler of a consumer on a message, and rolls everything back: `(message) => inbox.dryRun(message, handler)`. */
-export type TryHandler = (message: Message) => Promise<DryRun>;
-
 /** What a page is made of. */
 export interface Visit {
   readonly store: Store;
   readonly admin: Admin;
   readonly redaction: Redaction;
-  readonly dryRun: Readonly<Record<string, TryHandler>>;
   /** The routes of the declared consumer, if the console has one. */
   readonly routes?: EntryRoutes | undefined;
   readonly title: string;
@@ -75,9 +69,6 @@ export function placeName({
 /** How many messages or effects of a queue wait, without those that need a decision. */
 export const waitingIn = ({ ready, scheduled, behind }: QueueStatus): number => ready + scheduled + behind;
 
-/** The handler of an entry, if it can be tried. */
-export function handlerOf({ dryRun, routes }: Visit, entry: QuarantineRow): TryHandler | undefined {
-  const { consumer = "" } = entry;
-  if (routes?.owns(consumer) === true) return (message) => routes.dryRun(entry, message);
-  return Object.hasOwn(dryRun, consumer) ? dryRun[consumer] : undefined;
-}
+/** Returns the routes that can try an entry. The console has only those of its declared consumer. */
+export const routesFor = ({ routes }: Visit, { consumer = "" }: QuarantineRow): EntryRoutes | undefined =>
+  routes?.owns(consumer) === true ? routes : undefined;

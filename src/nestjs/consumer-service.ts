@@ -15,12 +15,15 @@ import { ignore } from "../errors.ts";
 import type { MessageHandler } from "../inbox/handler.ts";
 import type { Provide, ProviderMethod } from "../inbox/handlers/injection.ts";
 import { createLog, textForAll, type Log } from "../observe/log.ts";
-import { trueOrFalse } from "../options/known-options.ts";
+import { aFlag } from "../options/option-rules.ts";
 import type { Service } from "../service/service.ts";
 import { delayAfter } from "../util/back-off.ts";
 import { watchForgottenOrm } from "./forgotten-orm.ts";
-import { nestLogger, restarts } from "./inboxes.ts";
 import { atCall, bindProviders, declaredBy, providedBy, type Providers } from "./injected.ts";
+import { nestLogger } from "./nest-logger.ts";
+
+/** How long to wait before each new start. */
+const restarts = { delayMs: 1_000, factor: 2, maxDelayMs: 60_000, jitter: 0.5 };
 
 /**
  * The consumer, and what the application replaces in it, such as `pool`, `orm` and `around`.
@@ -66,7 +69,10 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
   #ended: Promise<void> | undefined;
 
   constructor(options: ConsumerModuleOptions, app: Providers, findOrm: () => object | undefined) {
-    this.#options = { ...options, run: trueOrFalse("run", options.run, true) };
+    // `consumer.with` checks all other options.
+    const { run = true } = options;
+    aFlag(run, "run");
+    this.#options = { ...options, run };
     this.#app = app;
     this.#findOrm = findOrm;
   }

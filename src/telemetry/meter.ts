@@ -2,6 +2,7 @@ import { countEvents } from "../observe/count-events.ts";
 import { createLog, type Log, type Logger } from "../observe/log.ts";
 import { metrics, type Metric } from "../observe/metrics.ts";
 import { Tally, type OnValue, type Series } from "../observe/tally.ts";
+import { anything, type OptionRules } from "../options/option-rules.ts";
 import { checkStore } from "../store/check-store.ts";
 import type { Store } from "../store/store.ts";
 import { within } from "../util/within.ts";
@@ -14,6 +15,8 @@ export interface MeterOptions {
   /** Hears if the database cannot be read. Default: stderr. */
   readonly logger?: Logger | undefined;
 }
+
+export const meterRules: OptionRules<MeterOptions> = { store: anything, logger: anything };
 
 /** All values of a metric. */
 export interface Reading {

@@ -1,4 +1,3 @@
-import { checkNames } from "../options/known-options.ts";
 import {
   metrics as global,
   type BatchObservableCallback,
@@ -8,8 +7,9 @@ import {
 } from "@opentelemetry/api";
 import { metrics, type Metric } from "../observe/metrics.ts";
 import type { Series } from "../observe/tally.ts";
+import { checkOptions } from "../options/option-rules.ts";
 import { version } from "../store/version.ts";
-import { Meter, type MeterOptions } from "./meter.ts";
+import { Meter, meterRules, type MeterOptions } from "./meter.ts";
 
 /**
  * The inbox's metrics for OpenTelemetry: `new NodeSDK({ instrumentations: [new InboxInstrumentation({ store })] })`. It has the shape
@@ -25,7 +25,8 @@ export class InboxInstrumentation {
   #leave: () => void = () => undefined;
 
   constructor(options: MeterOptions = {}) {
-    this.#options = checkNames("InboxInstrumentation: ", options, { store: true, logger: true });
+    checkOptions("InboxInstrumentation: ", options, meterRules);
+    this.#options = options;
   }
 
   getConfig(): { readonly enabled: boolean } {

@@ -1,7 +1,7 @@
 import { metrics, storeMetrics, type Metric } from "../observe/metrics.ts";
 import type { Series } from "../observe/tally.ts";
-import { Meter, type MeterOptions, type Reading } from "./meter.ts";
-import { checkNames } from "../options/known-options.ts";
+import { Meter, meterRules, type MeterOptions, type Reading } from "./meter.ts";
+import { checkOptions } from "../options/option-rules.ts";
 
 /** What the inbox needs of a `Registry` of `prom-client`. */
 export interface PrometheusRegistry {
@@ -28,7 +28,7 @@ interface Sample {
 
 /** Starts to count what happens in this process. Throws `invalid-option`. */
 export function prometheus(options: MeterOptions = {}): PrometheusMetrics {
-  checkNames("prometheus: ", options, { store: true, logger: true });
+  checkOptions("prometheus: ", options, meterRules);
   const meter = new Meter(options);
   const stops = [() => meter.stop()];
   return {

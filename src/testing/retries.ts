@@ -24,12 +24,10 @@ export interface Unsettled {
   readonly again: () => Promise<string | undefined>;
 }
 
-/** What `drain` runs besides the handlers that the kit has delivered to. */
+/** The options of `drain`. */
 export interface DrainOptions {
-  /** Starts a worker for messages that you stored yourself: `(options) => inbox.work(handler, options)`. */
-  readonly work?: ((options: WorkOptions) => Work) | undefined;
-  /** A consumer from `kit.use`, or a new relay with all destinations. It sends the effects when all messages are done. */
-  readonly relay?: Relay | Consumer | undefined;
+  /** A consumer from `kit.use`. Its destinations get the effects when all messages are done. */
+  readonly relay?: Consumer | undefined;
 }
 
 export type StartWorker = (options: WorkOptions) => Work;
@@ -75,7 +73,6 @@ interface Hurried {
 export class Retries {
   readonly #storage: Storage;
   #unsettled: Unsettled[] = [];
-  readonly #workers = new Map<object | string, (options: WorkOptions) => Work>();
 
   constructor(storage: Storage) {
     this.#storage = storage;
@@ -91,14 +88,9 @@ export class Retries {
     return line !== undefined && this.#unsettled.some((one) => one.line === line);
   }
 
-  /** Notes how to handle the stored messages of a handler or a receiver. */
-  addWorker(owner: object | string, start: (options: WorkOptions) => Work): void {
-    this.#workers.set(owner, start);
-  }
-
   /** See `TestKit.drain`. */
-  async drain(work: DrainOptions["work"], relay: Relay | undefined): Promise<void> {
-    await this.#drainMessages(work);
+  async drain(relay: Relay | undefined): Promise<void> {
+    await this.#drainMessages();
     if (relay === undefined) return;
     try {
       // After the messages, because it does not wait for effects that are requested after its start.
@@ -107,14 +99,14 @@ export class Retries {
       await relay.stop();
     }
     // A destination may have delivered to the kit.
-    await this.#drainMessages(work);
+    await this.#drainMessages();
     const waitedFor = await this.#inEach((store) => query<{ name: string }>(store, destinationsSql));
     const unknown = waitedFor.map(({ name }) => name).filter((name) => !Object.hasOwn(relay.health(), name));
     if (unknown.length > 0) throw noDestination(unknown);
     if (waitedFor.length > 0) throw new Error(laterEffects);
   }
 
-  async #drainMessages(work: DrainOptions["work"]): Promise<void> {
+  async #drainMessages(): Promise<void> {
     const waiting = async (states: readonly string[]): Promise<string> =>
       (await this.#inEach((store) => query<{ position: string }>(store, waitsSql, [textArray(states)])))
         .map(({ position }) => position)
@@ -126,9 +118,7 @@ export class Retries {
     for (let round = 1; before !== ""; round++) {
       const running: Work[] = [];
       try {
-        const starts = [...this.#workers.values(), ...(await this.#storage.workers())];
-        if (work) starts.push(work);
-        for (const start of starts) running.push(start(draining));
+        for (const start of await this.#storage.workers()) running.push(start(draining));
         await this.#hurryUntil(Promise.all(running.map(({ finished }) => finished)));
       } finally {
         await Promise.allSettled(running.map((one) => one.stop()));
@@ -200,15 +190,14 @@ export class Retries {
   }
 }
 
-const noWorker =
-  "Stored messages wait, but the kit knows no handler for them. Give kit.webhook the receiver itself, or call kit.drain({ work }).";
+const noWorker = "Stored messages wait, but no route takes them. Give their consumer to kit.use.";
 
 const laterEffects =
-  "Effects were requested while the relay ran, and are not sent yet. Call kit.drain again, with a new relay.";
+  "Effects were requested while the relay ran, and are not sent yet. Call kit.drain again.";
 
 const noDestination = (names: readonly string[]): Error =>
   new Error(
-    `Effects wait for ${names.map((name) => showValue(name)).join(", ")}, but the relay has no such destination. Correct the name, or add it to the relay.`,
+    `Effects wait for ${names.map((name) => showValue(name)).join(", ")}, but the consumer has no such destination. Correct the name, or declare the destination.`,
   );
 
 const endless = (why: string, queue = ""): Error =>
@@ -216,5 +205,5 @@ const endless = (why: string, queue = ""): Error =>
     `drain gave up: something is neither done nor in quarantine after ${mostTries} tries. ${why} ` +
       (queue.startsWith(destinationQueue(""))
         ? "If all effects of a destination fail, they use up no attempts, as in an outage. Let one succeed, or throw a PermanentError."
-        : "If all messages of a test fail, they use up no attempts, as after a bad deployment. Give that inbox or consumer retry: { maxOutageMs: 0 }."),
+        : "If all messages of a test fail, they use up no attempts, as after a bad deployment. Give the consumer retry: { maxOutageMs: 0 }."),
   );

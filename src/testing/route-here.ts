@@ -9,6 +9,7 @@ import { createLog } from "../observe/log.ts";
 import { within } from "../util/within.ts";
 import { consumerOn, openPool, silent, type Consumer, type Place, type Prepare } from "./consumer.ts";
 import { checkDeclared, onDatabase } from "./on-database.ts";
+import type { PartsIn } from "./samples.ts";
 
 /** A route of a declared consumer, to be certified. */
 export interface CertifiedRoute {
@@ -20,7 +21,11 @@ export interface CertifiedRoute {
 type OwnPlace = Place & { readonly close: () => Promise<unknown> };
 
 /** A route in this process. Each list of messages gets a pool of its own, so that a small pool hides no race. Throws `invalid-option`. */
-export function routeHere({ consumer, route, prepare }: CertifiedRoute): Consumer {
+export function routeHere({
+  consumer,
+  route,
+  prepare,
+}: CertifiedRoute): Consumer & { readonly partsIn: PartsIn } {
   checkDeclared(consumer);
   consumer.route(route);
   const { routes, keepResults } = definitionOf(consumer);

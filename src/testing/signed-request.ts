@@ -2,14 +2,14 @@ import { invalidOption } from "../errors.ts";
 import { schemes, type SchemeName } from "../message/senders/older-names.ts";
 import type { SenderDefinition } from "../message/senders/sender.ts";
 import { faultOfSharedSecret } from "../message/senders/signatures.ts";
-import { checkNames, oneOf } from "../options/known-options.ts";
+import { anything, anyOf, checkOptions, type OptionRules } from "../options/option-rules.ts";
 import { jsonText } from "../outbox/json-text.ts";
 
 /** A webhook as its sender would make it. */
 export interface TestWebhook {
-  /** Whose signature it has, as in the receiver's `verify`. */
+  /** Whose signature it has, as in the route's `verify`. */
   readonly scheme: SchemeName;
-  /** The secret, as in the receiver's `verify`. */
+  /** The secret, as in the route's `verify`. */
   readonly secret: string;
   /** The id of the delivery, for its header. Not for a sender whose ids are in the body, such as Stripe. */
   readonly id?: string | undefined;
@@ -26,6 +26,16 @@ export interface TestWebhook {
 /** A webhook for a route. It is signed as the route's sender or `verify` expects, unless you give another `scheme` or `secret`. Without either, it is not signed. */
 export type RouteWebhook = Partial<TestWebhook>;
 
+const rules: OptionRules<RouteWebhook> = {
+  scheme: anyOf(...Object.keys(schemes)),
+  secret: anything,
+  id: anything,
+  json: anything,
+  payload: anything,
+  headers: anything,
+  url: anything,
+};
+
 /** The sender of a route, and the options that it needs. */
 export interface Signer {
   readonly sender: SenderDefinition;
@@ -34,19 +44,11 @@ export interface Signer {
 
 /** Returns a function that makes the request of each attempt, signed at that time. Throws `invalid-option`. */
 export function signedRequests(webhook: RouteWebhook, mustSign = true, ofRoute?: Signer): () => Request {
-  checkNames("", webhook, {
-    scheme: true,
-    secret: true,
-    id: true,
-    json: true,
-    payload: true,
-    headers: true,
-    url: true,
-  });
+  checkOptions("", webhook, rules);
   const { scheme, secret, id, json, payload } = webhook;
   const isByScheme =
     scheme !== undefined || (ofRoute === undefined && (mustSign || (secret ?? id) !== undefined));
-  if (isByScheme) oneOf<string>("scheme", scheme ?? "", Object.keys(schemes) as [string]);
+  if (isByScheme) rules.scheme(scheme, "scheme");
   const { sender, needed }: Partial<Signer> = isByScheme ? { sender: schemes[scheme!] } : (ofRoute ?? {});
   const settings = { ...needed, secret: secret ?? "" };
   if (sender !== undefined && (isByScheme || secret !== undefined)) checkSecret(sender, secret);
