@@ -1,12 +1,12 @@
 import type { ChildProcess } from "node:child_process";
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type pg from "pg";
-import { bundle } from "../../scripts/bundle.ts";
 import type { RunSummary } from "../../src/cli/output/run-summary.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { testDatabase } from "../support/postgres.ts";
+import { consumerModule, type Declared } from "./consumer-module.ts";
 import { runInbox, spawnInbox, type RunResult } from "./run-inbox.ts";
 
 export interface Payment {
@@ -28,6 +28,9 @@ export interface RunCase {
   readonly cwd: string;
   readonly env: Readonly<Record<string, string>>;
   readonly pool: pg.Pool;
+  readonly schema: string;
+  /** Writes a consumer's module on the test's schema, and returns its path: see `consumerModule`. */
+  readonly module: (handler: string, declared?: Declared) => string;
   /** Writes plain lines and returns the file's path. */
   readonly file: (name: string, payments: readonly Payment[]) => string;
   readonly run: (handler: string, ...args: readonly string[]) => Promise<RunResult & { summary: Summary }>;
@@ -36,18 +39,7 @@ export interface RunCase {
   readonly total: () => Promise<number>;
 }
 
-const plainFlags = ["--id-path", "id", "--producer", "shop", "--key-path", "account"];
-
-// As JavaScript: the command would transpile their TypeScript again for every run, which takes longer than the run.
-const directory = join(import.meta.dirname, "handlers");
-const handlers = new Map(
-  await Promise.all(
-    readdirSync(directory).map(async (file) => [file, await bundle(join(directory, file))] as const),
-  ),
-);
-
-/** The path of a handler in `handlers/`. */
-export const handlerPath = (name: string): string => handlers.get(`${name}.ts`)!;
+export { handlerPath } from "./consumer-module.ts";
 
 export const linesOf = (payments: readonly Payment[]): string =>
   payments.map((payment) => `${JSON.stringify(payment)}\n`).join("");
@@ -66,13 +58,16 @@ export async function runCase(t: Scope, server?: string): Promise<RunCase> {
   onTestEnd(t, () => rmSync(cwd, { recursive: true, force: true }));
   const { url, schema, pool } = await testDatabase(t, { url: server });
   const env = { DATABASE_URL: url, PGOPTIONS: `-c search_path=${schema}` };
+  const module: RunCase["module"] = (handler, declared) =>
+    consumerModule(cwd, handler, { schema, ...declared });
   const argsFor = (handler: string, args: readonly string[]): string[] => [
-    ...["run", handlerPath(handler), "--json", "--schema", schema],
-    ...plainFlags,
+    "run",
+    module(handler),
+    "--json",
     ...args,
   ];
   return {
-    ...{ cwd, env, pool },
+    ...{ cwd, env, pool, schema, module },
     file(name, list) {
       const path = join(cwd, name);
       writeFileSync(path, linesOf(list));

@@ -1,9 +1,12 @@
 import { spawn, type ChildProcess } from "node:child_process";
-import { resolve } from "node:path";
 import { bundle } from "../../scripts/bundle.ts";
 
 // As one JavaScript file: it starts in a fifth of the processor time that loading TypeScript takes.
-const main = await bundle(resolve(import.meta.dirname, "../../src/cli/main.ts"));
+const main = await bundle({
+  name: "main",
+  directory: import.meta.dirname,
+  code: 'import "./library.ts"; import "../../src/cli/main.ts";',
+});
 
 export interface RunOptions {
   /** Added to an environment that names no database and no broker. */

@@ -1,10 +1,10 @@
 import type pg from "pg";
-import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import type { MessageHandler } from "../../src/inbox/handler.ts";
 import { testOutbox } from "../support/outbox.ts";
 import { errorShape } from "../../src/store/error-shape.ts";
 import { entryId, put, type TestStore } from "../operate/quarantine/support.ts";
 import { keepLog } from "../support/log.ts";
+import { TestRoute } from "../support/route.ts";
 
 export const code = "handler-rejected";
 
@@ -130,7 +130,7 @@ export async function badNight({ store, pool, admin }: TestStore): Promise<void>
     payload: '{"amount":5}',
   });
   // One that failed, was retried, and was applied.
-  const inbox = createInbox({ store, consumer: "accounting", logger: keepLog().logger });
+  const inbox = new TestRoute({ store, consumer: "accounting", formerNames: [""], logger: keepLog().logger });
   await put(store, "pay-1", { error: "no account 16" });
   await admin.decide("retry", await entryId(store, "pay-1"), { by: "ann", why: "Account 16 was opened" });
   const handle: MessageHandler = (_message, { outbox }) => {

@@ -9,7 +9,7 @@ import {
   type MessageHandler,
 } from "../../src/index.ts";
 import { testOutbox } from "../support/outbox.ts";
-import { refused } from "../../src/relay.ts";
+import { refused, sent } from "../../src/relay.ts";
 import { createRelay } from "../../src/relay/create-relay.ts";
 import { message, type TestInbox } from "../inbox/support.ts";
 import { listSource } from "../inbox/waiting/support.ts";
@@ -63,7 +63,7 @@ export async function useEverything(
   const relay = createRelay({
     store,
     destinations: {
-      there: ({ id }) => (id.startsWith("bad") ? refused(new Error("no such account")) : undefined),
+      there: ({ id }) => (id.startsWith("bad") ? refused(new Error("no such account")) : sent()),
     },
   });
   await relay.start();

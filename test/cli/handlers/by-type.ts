@@ -1,11 +1,16 @@
 import { z } from "zod";
 import { byType } from "../../../src/inbox/handlers/by-type.ts";
 
-const handle = (): never[] => [];
+export const options = { name: "accounting" };
+
+const handler = (): never[] => [];
 
 export default byType(
-  { paid: { schema: z.object({ amount: z.number() }), handle } },
+  { paid: { validate: z.object({ amount: z.number() }), handler } },
   {
-    others: byType({ refunded: { schema: z.object({ reason: z.string() }), handle } }, { others: "ignore" }),
+    others: byType(
+      { refunded: { validate: z.object({ reason: z.string() }), handler } },
+      { others: "ignore" },
+    ),
   },
 );

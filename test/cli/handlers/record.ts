@@ -2,7 +2,7 @@ import type { HandlerContext } from "../../../src/inbox/handler.ts";
 import type { Message } from "../../../src/message/message.ts";
 import type { Tx } from "../../../src/store/statement.ts";
 
-export const options = { consumer: "recording" };
+export const options = { name: "recording" };
 
 export const prepare = async (db: Tx): Promise<void> => {
   await db.query("create table if not exists applied (message_id text not null)");

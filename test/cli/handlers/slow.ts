@@ -5,7 +5,7 @@ import type { HandlerContext, Message } from "../../../src/index.ts";
 export { options, prepare } from "./credit.ts";
 
 /** Credits like the other one, on its transaction, and takes its time; says on stdout's neighbour when it has begun. */
-export const handler = async (message: Message, { tx }: HandlerContext): Promise<void> => {
+export default async (message: Message, { tx }: HandlerContext): Promise<void> => {
   const { account, amount, kind } = message.json() as { account: string; amount: number; kind?: string };
   if (kind === "hangs") {
     console.error("HANGING");
