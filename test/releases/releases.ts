@@ -8,7 +8,7 @@ interface ReleaseRow {
   readonly afterDump: string;
 }
 
-/** Its schema is converted, so its processes cannot run beside those of a later release. */
+/** Its schema is converted. Those of all later releases are migrated step by step. */
 const firstRelease = {
   commit: "1416288",
   version: "0.1.0",
@@ -16,7 +16,7 @@ const firstRelease = {
   afterDump: "2026-12-25T03:00:00Z",
 } as const satisfies ReleaseRow;
 
-/** The releases whose processes may run beside those of the working tree, oldest first. Add each new release here. */
+/** The releases whose schemas are migrated step by step, oldest first. Add each new release here. */
 export const rollingReleases = [
   { commit: "4b8679f", version: "0.1.0", schemaVersion: 1, afterDump: "2026-12-25T03:00:00Z" },
   { commit: "a35947f0", version: "0.2.0", schemaVersion: 8, afterDump: "2026-12-25T22:00:00Z" },
@@ -29,6 +29,7 @@ export const rollingReleases = [
   { commit: "c9d4734a", version: "0.9.0", schemaVersion: 40, afterDump: "2027-01-02T20:33:39Z" },
   { commit: "a60baeff", version: "0.10.0", schemaVersion: 44, afterDump: "2027-01-04T03:23:18Z" },
   { commit: "d66cb5af", version: "0.11.0", schemaVersion: 46, afterDump: "2027-01-04T21:48:36Z" },
+  { commit: "ff572b0c", version: "0.12.0", schemaVersion: 51, afterDump: "" },
 ] as const satisfies readonly ReleaseRow[];
 
 /** All releases, oldest first. */
@@ -37,7 +38,7 @@ export const releases = [firstRelease, ...rollingReleases] as const;
 /** The commits that were released. */
 export type Released = (typeof releases)[number]["commit"];
 
-/** The commit of the newest release. */
+/** The commit of the newest release. Only its processes may run beside those of the working tree. */
 export const lastRelease = rollingReleases.at(-1)!.commit;
 
 const commits: readonly Released[] = releases.map(({ commit }) => commit);

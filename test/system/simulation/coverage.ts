@@ -22,8 +22,8 @@ const stepName = (kind: string): string => `step: ${kind}`;
 function combinationsOf(setup: Setup, kinds: readonly string[]): string[] {
   const { broker, mode, from, form, transactions, protect, order, replicas } = setup;
   const how = setup.scheduled ? "scheduled" : "lasting";
-  if (setup.declared && kinds.includes("move-back") && setup.ways.length > 2)
-    return [`combination: a move from ${from} with several declared routes, ${how}, and back`];
+  if (kinds.includes("move-back") && setup.ways.length > 2)
+    return [`combination: a move from ${from} with several routes, ${how}, and back`];
   if (from !== undefined) return [];
   const ends = mode === "inline" ? ["kill-overtaken", "restart"].filter((end) => kinds.includes(end)) : [];
   const isOrdered = protect !== "versions" && order !== "skip";
@@ -42,7 +42,7 @@ function combinationsOf(setup: Setup, kinds: readonly string[]): string[] {
     ...(kinds.includes("rotate") && mode === "inline" ? ["lone copies from a queue after a rotation"] : []),
     ...(kinds.includes("busy-pool") && setup.ways.some(isCall) ? ["a busy pool with callers"] : []),
     ...(kinds.includes("premature") && order === "park-key" ? ["a premature webhook with park-key"] : []),
-    ...(setup.declared && setup.tenants.length > 0 && form !== "batch" && setup.outbox !== "own"
+    ...(setup.tenants.length > 0 && form !== "batch" && setup.outbox !== "own"
       ? ["effects that inherit their tenant"]
       : []),
     ...(setup.joined === true && setup.callbacks ? ["a joined client with callbacks"] : []),
@@ -59,8 +59,6 @@ interface Trial {
   readonly step?: StepKind;
   readonly fits?: (setup: Setup) => boolean;
 }
-
-const hasRelay = ({ relay }: Setup): boolean => relay === "service";
 
 /** Few histories put these promises to the test. */
 const rarePromises: Partial<Record<PromiseName, Trial>> = {
@@ -81,22 +79,22 @@ const rarePromises: Partial<Record<PromiseName, Trial>> = {
   "an effect that may have arrived is not repaired": { step: "repair-effect" },
   "the next relay waits too": { step: "retry-after" },
   "a scheduled call says when work is due": {
-    fits: (setup) => setup.scheduled && hasRelay(setup) && setup.ways.includes("accept"),
+    fits: (setup) => setup.scheduled && setup.ways.includes("accept"),
   },
   "a relay waits as long as it is asked to": {
     step: "destination",
-    fits: (setup) => setup.destinations === "function" && hasRelay(setup),
+    fits: (setup) => setup.destinations === "function",
   },
-  "only what a destination does not take goes to quarantine": { step: "destination", fits: hasRelay },
+  "only what a destination does not take goes to quarantine": { step: "destination" },
   "no attempt begins after maxElapsedMs or the lifetime": {
     step: "destination",
-    fits: (setup) => hasRelay(setup) && setup.maxElapsedMs !== undefined,
+    fits: (setup) => setup.maxElapsedMs !== undefined,
   },
 };
 
 /** The first round nearly always tests these without a plan for it. */
 const usualPromises: Partial<Record<PromiseName, Trial>> = {
-  "a relay that runs until drained leaves nothing": { fits: ({ relay }) => relay === "job" },
+  "a claim in the caller's transaction commits or rolls back with it": { step: "own-transactions" },
   "an explanation is true": { step: "explain" },
   "each entry in quarantine has its dead letter": {
     step: "decide",

@@ -1,6 +1,6 @@
 import { randomFor, weightedFor } from "./chance.ts";
 import { keptHistories } from "./kept.ts";
-import { isSince, type ReleaseName } from "./release-names.ts";
+import type { ReleaseName } from "./release-names.ts";
 import { chooseSetup, isKafka, type Setup } from "./setup.ts";
 
 /** How often each kind of step comes, if a history has it at all. world/steps.ts says what they do. */
@@ -25,6 +25,7 @@ const weights = {
   hurry: 2,
   explain: 1,
   namesake: 1,
+  "own-transactions": 3,
   "ignored-copies": 5,
   redrive: 2,
   request: 2,
@@ -52,7 +53,6 @@ const placed = [
   "send",
   "settle",
   "migrate",
-  "deploy",
   "move",
   "move-back",
   "pause-parts",
@@ -68,9 +68,8 @@ export const stepKinds = [...Object.keys(weights), ...placed] as StepKind[];
 /** The broker deletes an auto-delete queue when its last consumer goes. */
 const mayEnd = ({ queue }: Setup): boolean => queue !== "auto-delete";
 const mayReplay = ({ protect, tenants }: Setup): boolean => protect === "ids" && tenants.length === 0;
-/** A relay job uses up attempts in an outage, and `maxElapsedMs` ends them. */
-const mayWaitOut = ({ relay, maxElapsedMs }: Setup): boolean =>
-  relay === "service" && maxElapsedMs === undefined;
+/** `maxElapsedMs` ends the attempts in an outage. */
+const mayWaitOut = ({ maxElapsedMs }: Setup): boolean => maxElapsedMs === undefined;
 
 /** The kinds that only some setups have. */
 const needs: Partial<Record<StepKind, (setup: Setup) => boolean>> = {
@@ -79,9 +78,7 @@ const needs: Partial<Record<StepKind, (setup: Setup) => boolean>> = {
   "bad-messages": ({ rough }) => rough,
   "kill-server": mayEnd,
   restart: mayEnd,
-  // A route's former names are those of the first queues.
-  rename: (setup) => mayEnd(setup) && setup.from !== "bdd1d3b9",
-  "repair-effect": ({ relay }) => relay === "service",
+  rename: mayEnd,
   "rename-consumer": ({ tenants }) => tenants.length === 0,
   "kill-broker": ({ broker }) => broker === "nats",
   partitions: isKafka,
@@ -95,6 +92,7 @@ const needs: Partial<Record<StepKind, (setup: Setup) => boolean>> = {
   explain: ({ protect }) => protect === "ids",
   "ignored-copies": ({ ignoresCopies }) => ignoresCopies,
   namesake: ({ protect }) => protect === "ids",
+  "own-transactions": ({ protect }) => protect !== "idempotent",
   rotate: ({ protect }) => protect === "ids",
   days: ({ days }) => days,
   forget: ({ forgets }) => forgets,
@@ -148,27 +146,19 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       sendsWebhooks: false,
       deadLetters: false,
       plainNats: false,
+      decodesJson: false,
     };
     return { seed, release, setup: { ...setup, ...newer, ...kept.setup }, steps };
   }
   const kinds = chooseKinds(seed, setup);
-  if (setup.from !== undefined && isSince(setup.from, "bdd1d3b9")) {
+  if (setup.from !== undefined) {
     kinds.splice(Math.ceil((2 * kinds.length) / 3), 0, "move-back", "send", "move");
     kinds.splice(1, 0, "migrate", "move");
-  } else if (setup.from !== undefined) {
-    const random = randomFor(seed, "upgrade");
-    let at = random.whole(1, kinds.length >> 2);
-    for (const kind of ["migrate", ...Array<StepKind>(setup.replicas).fill("deploy")] as const) {
-      kinds.splice(at, 0, kind, "send");
-      at += random.whole(2, 5);
-    }
   }
   // It comes last, so the steps before it stay as they were.
-  if (setup.declared && setup.relay === "service" && randomFor(seed, "pause-parts").chance(0.25))
-    kinds.push("pause-parts");
-  if (release === "src" && setup.from === undefined && kinds.includes("handler"))
-    kinds.push("give-up-waiting");
-  if (setup.encrypted && release === "src" && setup.from === undefined) kinds.push("rekey");
+  if (randomFor(seed, "pause-parts").chance(0.25)) kinds.push("pause-parts");
+  if (setup.from === undefined && kinds.includes("handler")) kinds.push("give-up-waiting");
+  if (setup.encrypted && setup.from === undefined) kinds.push("rekey");
   if (setup.sentHistory === true) kinds.push("resend");
   return { seed, release, setup, steps: stepsOf(kinds, seed) };
 }

@@ -1,6 +1,5 @@
 import { rollingReleases } from "../../releases/releases.ts";
 import type { StepKind } from "./history.ts";
-import { isSince } from "./release-names.ts";
 import type { Setup } from "./setup.ts";
 
 /** A history that found a fault, or that shows a promise of each release. It stays as it was, whatever the simulation learns. */
@@ -10,8 +9,8 @@ export interface Kept {
   readonly steps: readonly (readonly [StepKind, number])[];
 }
 
-/** A declared service with a route for each way, which keeps running. */
-const declared = {
+/** A service with a route for each way, which keeps running. */
+const lasting = {
   broker: "nats",
   queue: "plain",
   topics: 1,
@@ -30,10 +29,7 @@ const declared = {
   protect: "ids",
   order: "park-key",
   tenants: [],
-  archive: false,
   forgets: false,
-  declared: true,
-  relay: "service",
   scheduled: false,
   newInstances: false,
   maxElapsedMs: undefined,
@@ -42,18 +38,18 @@ const declared = {
 const numbered = (...kinds: readonly StepKind[]): Kept["steps"] =>
   kinds.map((kind, index) => [kind, index + 1]);
 
-/** Returns the two histories that upgrade from a release and roll back to it. For 0.9.0, their seeds are 900001 and 900002. */
+/** Returns the two histories that upgrade from a release and roll back to it. For 0.12.0, their seeds are 1200001 and 1200002. */
 function movesFrom({ commit: from, version }: (typeof rollingReleases)[number]): [number, Kept][] {
   const [major, minor, patch] = version.split(".").map(Number) as [number, number, number];
   const seed = major * 100_000_000 + minor * 100_000 + patch * 1_000;
   // The release and the working tree share a backlog: forward, back, and forward again.
   const sharedBacklog: Kept = {
-    setup: { ...declared, from, history: true },
+    setup: { ...lasting, from, history: true },
     steps: numbered("send", "migrate", "move", "kill", "send", "move-back", "send", "move", "redrive"),
   };
   // A sender gives up. The release and the working tree each apply some of the copies that the other has kept.
   const sharedCopies: Kept = {
-    setup: { ...declared, from, ways: ["orders", "http"], webhook: "shopify" },
+    setup: { ...lasting, from, ways: ["orders", "http"], webhook: "shopify" },
     steps: numbered(
       "give-up",
       "move",
@@ -72,57 +68,21 @@ function movesFrom({ commit: from, version }: (typeof rollingReleases)[number]):
   ];
 }
 
-/** By seed. `--cover` plays them all. `--kept` leaves out the moves from releases before the last. */
+/** By seed. `--kept` and `--cover` play them all. */
 export const keptHistories: ReadonlyMap<number, Kept> = new Map<number, Kept>([
-  ...rollingReleases
-    .filter(({ commit }) => isSince(commit, "e3030e72"))
-    .toReversed()
-    .flatMap(movesFrom),
-  [
-    // 0.6.0 and the working tree share a backlog: forward, back, and forward again.
-    600001,
-    {
-      setup: { ...declared, from: "2f2d290d" },
-      steps: numbered("send", "migrate", "move", "kill", "send", "move-back", "send", "move", "redrive"),
-    },
-  ],
-  [
-    // A sender gives up. 0.6.0 and the working tree each apply some of the copies that the working tree has kept.
-    600002,
-    {
-      setup: { ...declared, from: "2f2d290d", ways: ["orders", "http"], webhook: "shopify" },
-      steps: numbered(
-        "give-up",
-        "move",
-        "give-up",
-        "move-back",
-        "take-copies",
-        "give-up",
-        "move",
-        "take-copies",
-      ),
-    },
-  ],
+  ...movesFrom(rollingReleases.at(-1)!),
   [
     // Conflicts go to quarantine in the default schema while their tenant's schema is locked. They come again after the decisions.
     600003,
     {
-      setup: { ...declared, from: undefined, ways: ["orders"], tenants: ["a", "b"] },
+      setup: { ...lasting, from: undefined, ways: ["orders"], tenants: ["a", "b"] },
       steps: numbered("lock-schema", "settle", "decide", "redrive", "settle", "decide"),
-    },
-  ],
-  [
-    // 0.5.0 and the working tree share a backlog: forward, back, and forward again.
-    500001,
-    {
-      setup: { ...declared, from: "02e4e385" },
-      steps: numbered("send", "migrate", "move", "kill", "send", "move-back", "send", "move", "redrive"),
     },
   ],
   [
     // Lone copies come after a rotation of the ledger.
     500002,
-    { setup: { ...declared, from: undefined }, steps: numbered("send", "rotate", "kill", "send", "redrive") },
+    { setup: { ...lasting, from: undefined }, steps: numbered("send", "rotate", "kill", "send", "redrive") },
   ],
   [
     // A message is repaired, its entry is purged, and it is replayed.
@@ -140,9 +100,7 @@ export const keptHistories: ReadonlyMap<number, Kept> = new Map<number, Kept>([
         order: "park-key",
         tenants: [],
         times: "none",
-        archive: false,
         forgets: false,
-        relay: "service",
         from: undefined,
         rough: false,
         days: false,

@@ -5,7 +5,7 @@ import { candidatesFrom, coverageOf, coveringRounds, gapsIn } from "./coverage.t
 import { describeHistory, shrink, type Played } from "./failure.ts";
 import { handMade, killPlanOf, planOf, stepKinds, type Plan, type StepKind } from "./history.ts";
 import { keptHistories } from "./kept.ts";
-import { isSince, releaseNames, type ReleaseName } from "./release-names.ts";
+import { releaseNames, type ReleaseName } from "./release-names.ts";
 import { chooseSetup, type Setup } from "./setup.ts";
 import { simulate } from "./simulate.ts";
 import { createStages } from "./stage.ts";
@@ -70,7 +70,7 @@ const options = new Command("npm run simulate --")
     ).conflicts(["kills", "steps", "setup", "play"]),
   )
   .addOption(
-    new Option("--kept", "also plays the kept histories, but moves only from the last release").conflicts([
+    new Option("--kept", "also plays the kept histories").conflicts([
       "kills",
       "cover",
       "steps",
@@ -79,7 +79,7 @@ const options = new Command("npm run simulate --")
     ]),
   )
   .option("--parallel <count>", "how many run side by side", whole, 4)
-  .addOption(new Option("--release <name>", "what is tested").choices(releaseNames.slice(1)).default("src"))
+  .addOption(new Option("--release <name>", "what is tested").choices(releaseNames).default("src"))
   .option(
     "--database <url>",
     "a database without a schema named inbox (default: starts servers, and kills them)",
@@ -125,14 +125,11 @@ function summaryOf(journals: readonly Journal[]): string {
   ].join(", ");
 }
 
-/** Leaves out a history that begins with the release under test, or with a later one. */
+/** Leaves out a history that begins with the release under test. */
 const keptPlans = (release: ReleaseName): Plan[] =>
   [...keptHistories.keys()]
     .map((seed) => planOf(seed, release))
-    .filter(({ setup }) => setup.from === undefined || !isSince(setup.from, release));
-
-const hasNoOlderMove = ({ setup: { from }, release }: Plan): boolean =>
-  from === undefined || from === releaseNames[releaseNames.indexOf(release) - 1];
+    .filter(({ setup }) => setup.from !== release);
 
 /** Plays the kept histories first. If the chosen seeds leave gaps, as many again may follow. */
 function* roundsThatCover({ seeds, release }: Options): Generator<readonly Plan[]> {
@@ -173,7 +170,7 @@ async function playOnStage(number: number, unplayed: Iterable<Plan>): Promise<vo
 }
 
 try {
-  const kept = options.kept ? keptPlans(options.release).filter(hasNoOlderMove) : [];
+  const kept = options.kept ? keptPlans(options.release) : [];
   for (const plans of options.cover ? roundsThatCover(options) : [[...kept, ...plansOf(options)]]) {
     const unplayed = plans.values();
     const length = Math.min(options.parallel, plans.length);

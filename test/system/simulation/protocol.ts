@@ -4,6 +4,7 @@ import type { Setup, Way } from "./setup.ts";
 
 export const consumer = "books";
 export const producer = "shop";
+export const routeName = (way: string): string => `by-${way}`;
 export const destinationNames = ["mail", "bank"] as const;
 export const maxAttempts = 3;
 /** The default of the inbox. */
@@ -103,6 +104,13 @@ export const points = [
 /** A worker has leased stored messages at the point `taken`. */
 export type Point = (typeof points)[number] | "taken";
 
+/** Asks a process to book a message with `processInTransaction`, in a transaction of its own. The answer is the outcome. */
+export interface OwnTransaction {
+  readonly way: Way;
+  readonly payload: string;
+  readonly commits: boolean;
+}
+
 /** What a process needs to start. */
 export interface Start {
   readonly setup: Setup;
@@ -115,8 +123,6 @@ export interface Start {
   readonly process: number;
   readonly socket: string;
   readonly queues: Readonly<Record<string, string>>;
-  /** The sources of queues that were replaced, and that need a worker. */
-  readonly retired: readonly string[];
   readonly broken: boolean;
 }
 

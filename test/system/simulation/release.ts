@@ -4,9 +4,9 @@ import { build, type BuildOptions, type Plugin } from "esbuild";
 import { forNode } from "../../../scripts/bundle.ts";
 import { releasedPackage } from "../../releases/build-release.ts";
 import type * as product from "./product.ts";
-import { isSince, type ReleaseName } from "./release-names.ts";
+import type { ReleaseName } from "./release-names.ts";
 
-/** The public API. An older release lacks some of it. */
+/** The public API. The last release may lack some of it. */
 export type Product = typeof product;
 
 /** A built release. */
@@ -26,30 +26,19 @@ const unused = ["pg-native", "pg-query-stream", "*sqlite3", "mariadb*", "mysql*"
 /** Google's client would slow down the start of every process. The product also loads it itself, and both must get one copy. */
 const pubsubClient = "@google-cloud/pubsub";
 
-/** A declared service shortens its times with a symbol, which must be that of its own release. */
+/** The service shortens its times with a symbol, which must be that of its own release. */
 const tuningOf = (root: string): Plugin => ({
   name: "tuning",
   setup: ({ onResolve }) =>
     onResolve({ filter: /\/src\/util\/tuning\.ts$/ }, () => ({ path: join(root, "src/util/tuning.ts") })),
 });
 
-/** Stands in for the entry point that releases before 0.6.0 lack. */
-const withoutSenders: Plugin = {
-  name: "without-senders",
-  setup({ onResolve, onLoad }) {
-    onResolve({ filter: /^transactional-inbox\/senders$/ }, ({ path }) => ({ path, namespace: "empty" }));
-    onLoad({ filter: /^/, namespace: "empty" }, () => ({ contents: "export {};" }));
-  },
-};
-
 /** Builds a release into a directory of this repository, and loads it. */
 export async function buildRelease(name: ReleaseName, directory: string): Promise<Release> {
   const root = name === "src" ? join(import.meta.dirname, "../../..") : releasedPackage(name);
   const [library, program] = [join(directory, `${name}.mjs`), join(directory, `${name}-service.js`)];
-  const plugins = isSince(name, "2f2d290d") ? [] : [withoutSenders];
   const common: BuildOptions = {
     ...forNode,
-    plugins,
     // It says where the entry points of a release are.
     tsconfig: join(root, "tsconfig.json"),
     minifyWhitespace: true,
@@ -62,12 +51,12 @@ export async function buildRelease(name: ReleaseName, directory: string): Promis
     entryPoints: [join(import.meta.dirname, "service/service.ts")],
     format: "cjs",
     packages: "bundle",
-    external: [...unused, pubsubClient, ...(isSince(name, "bdd1d3b9") ? [] : ["transactional-inbox/pubsub"])],
+    external: [...unused, pubsubClient],
     supported: { "dynamic-import": false },
     define: { "import.meta.url": JSON.stringify(pathToFileURL(program).href) },
     banner: { js: '(function (require) { "use strict";' },
     footer: { js: "})" },
-    plugins: isSince(name, "02e4e385") ? [...plugins, tuningOf(root)] : plugins,
+    plugins: [tuningOf(root)],
     outfile: program,
   });
   let command: Promise<string> | undefined;

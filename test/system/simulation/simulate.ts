@@ -49,7 +49,7 @@ async function playAndCheck(plan: Plan, stage: Stage): Promise<Journal> {
     await world.halt();
     // The commit of a killed process may still take a message out of the queue, so the queue is read first.
     const waiting = await waitingIds(world);
-    const before = keepsHistory(plan.setup) && world.release.name === "src" && (await remembered(world));
+    const before = keepsHistory(plan.setup) && (await remembered(world));
     const sentBefore = plan.setup.sentHistory === true && (await sentHistory(world));
     const evidence = { ...(await viewOf(world)), waiting };
     checkSafety(evidence);

@@ -2,7 +2,7 @@
 import { rateLimit } from "../protocol.ts";
 import { effectName, type Journal } from "../world/journal.ts";
 import { groupBy } from "./group-by.ts";
-import { forgottenCount, lateCalls, lostAttempt, mistakenRefusal } from "./excuses.ts";
+import { forgottenCount, lateCalls } from "./excuses.ts";
 import type { View } from "./view.ts";
 
 /** Whether the application has cancelled an effect. */
@@ -10,18 +10,13 @@ export const isCancelled = ({ changes }: Journal, name: string): boolean =>
   changes.some(({ kind, effect }) => kind === "cancel" && effectName(effect) === name);
 
 /** Adds each broken promise to the journal. */
-export function checkCancellations({ journal, owed, setup }: View): void {
+export function checkCancellations({ journal, owed }: View): void {
   for (const { effect, answer } of journal.changes) {
     const name = effectName(effect);
-    const isExpired = owed.some((one) => effectName(one.effect) === name && one.outcome === "expired");
-    const arrivals = journal.calls.filter(
-      (call) =>
-        effectName(call.effect) === name && call.arrived && mistakenRefusal(journal, call).length === 0,
-    );
-    const known = arrivals.filter((call) => !isExpired || lostAttempt(journal, setup, call).length === 0);
+    const arrivals = journal.calls.filter((call) => effectName(call.effect) === name && call.arrived);
     const isTrue = {
-      cancelled: known.length === 0,
-      replaced: known.every((call) => call.effect.isReplacement),
+      cancelled: arrivals.length === 0,
+      replaced: arrivals.every((call) => call.effect.isReplacement),
       "already-sent": arrivals.some(({ status }) => status === 200),
     }[answer as string];
     if (isTrue !== undefined)

@@ -10,7 +10,6 @@ import {
   falseCrash,
   forgotten,
   leftOutOfReplay,
-  oldRelease,
   unseenAttempts,
   wasUnreadable,
 } from "./excuses.ts";
@@ -56,7 +55,7 @@ export function checkQuarantined(
       (journal.failed.get(id) ?? 0) + unseen >= (setup.maxElapsedMs || isGivenUp ? 1 : maxAttempts),
     crashed:
       nature === "deadly" ||
-      [falseCrash, crashesOfOthers, oldRelease].some((excuse) => excuse(journal, message).length > 0),
+      [falseCrash, crashesOfOthers].some((excuse) => excuse(journal, message).length > 0),
     late: forgotten(journal, message).length > 0,
   };
   journal.expect(
@@ -66,12 +65,7 @@ export function checkQuarantined(
     id,
   );
   if (role === "original") journal.record({ kind: "quarantined", subject: id });
-  if (
-    code === "attempts-exhausted" &&
-    nature === "sound" &&
-    !isGivenUp &&
-    unseen + oldRelease(journal, message).length === 0
-  )
+  if (code === "attempts-exhausted" && nature === "sound" && !isGivenUp && unseen === 0)
     journal.exhausted.add(id);
 }
 

@@ -6,13 +6,8 @@ import {
   callsForAttempts,
   callsOnTheirWay,
   effectRetention,
-  lostAttempt,
-  mistakenRefusal,
-  oldEffect,
-  oldProcess,
   retried,
   unrecordedAttempts,
-  unreservedId,
 } from "./excuses.ts";
 import { groupBy } from "./group-by.ts";
 import type { View } from "./view.ts";
@@ -33,7 +28,7 @@ const callsByEffect = (calls: readonly Call[]): Map<string, Call[]> =>
     groupBy(calls, ({ effect }) => effectName(effect)).map((some) => [effectName(some[0]!.effect), some]),
   );
 
-function checkIdentities({ journal, setup }: View): void {
+function checkIdentities({ journal }: View): void {
   for (const [name, calls] of callsByEffect(journal.calls)) {
     const keys = new Set(calls.map(({ key }) => key));
     if (calls.length > 1)
@@ -46,12 +41,7 @@ function checkIdentities({ journal, setup }: View): void {
   }
   for (const calls of groupBy(journal.calls, ({ effect, key }) => `${effect.destination} ${key}`)) {
     const { key, effect, at } = calls[0]!;
-    const remembered = calls.filter(
-      (call) =>
-        effectRetention(journal, at, call.at).length +
-          unreservedId(journal, setup, calls[0]!, call).length ===
-        0,
-    );
+    const remembered = calls.filter((call) => effectRetention(journal, at, call.at).length === 0);
     const names = new Set([effect, ...remembered.map((call) => call.effect)].map(effectName));
     journal.expect(
       "two effects have two identities",
@@ -62,7 +52,7 @@ function checkIdentities({ journal, setup }: View): void {
   }
 }
 
-function checkOutcomes({ journal, owed, setup }: View): void {
+function checkOutcomes({ journal, owed }: View): void {
   const callsOf = callsByEffect(journal.calls);
   const names = new Set(owed.map(({ effect }) => effectName(effect)));
   for (const [name, [call]] of callsOf)
@@ -83,16 +73,7 @@ function checkOutcomes({ journal, owed, setup }: View): void {
         id,
       );
     if (outcome === "expired")
-      journal.expect(
-        "an effect that expired did not arrive",
-        !calls.some(
-          (call) =>
-            call.arrived &&
-            [...lostAttempt(journal, setup, call), ...mistakenRefusal(journal, call)].length === 0,
-        ),
-        name,
-        id,
-      );
+      journal.expect("an effect that expired did not arrive", !calls.some((call) => call.arrived), name, id);
     if (outcome === "expired" || (outcome === "ambiguous" && !isCancelled(journal, name)))
       journal.expect("only an effect with a lifetime expires", effect.lifetimeMs !== undefined, name, id);
     if (journal.discardedEffects.has(name))
@@ -104,11 +85,7 @@ function checkOutcomes({ journal, owed, setup }: View): void {
 function checkOrder({ journal, owed }: View): void {
   const arrivals = callsByEffect(journal.calls.filter(({ arrived }) => arrived));
   const confirmed = owed.filter(
-    ({ effect, outcome, key }) =>
-      outcome === "sent" &&
-      effect.by === consumer &&
-      key !== undefined &&
-      oldEffect(journal, effect).length === 0,
+    ({ effect, outcome, key }) => outcome === "sent" && effect.by === consumer && key !== undefined,
   );
   for (const line of groupBy(confirmed, ({ effect, key }) => `${effect.destination} ${key}`)) {
     const times = line.map(({ effect }) => arrivals.get(effectName(effect))?.[0]!.at ?? Number.NaN);
@@ -125,7 +102,7 @@ function checkOrder({ journal, owed }: View): void {
 function checkAttempts({ setup, journal }: View): void {
   // With a short timeout, a relay on a busy machine does not learn of the successes.
   if (setup.callTimeoutMs < 60_000) return;
-  const calls = journal.calls.filter(({ process }) => oldProcess(journal, process).length === 0);
+  const { calls } = journal;
   const callsOf = callsByEffect(calls);
   for (const ofDestination of groupBy(calls, ({ effect, process }) => `${effect.destination} ${process}`)) {
     for (const [name, { effect, count }] of failuresAmongSuccesses(ofDestination)) {

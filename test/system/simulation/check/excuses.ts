@@ -2,10 +2,8 @@
 // that explain it. Margins, and the few that have no event, are at the end. A fault that lasts is not an excuse: the checks wait until it has ended.
 import type { InboxError } from "transactional-inbox";
 import type { ReplayPolicy } from "transactional-inbox/replay";
-import { dayMs, maxCrashes, type EffectBody } from "../protocol.ts";
-import { isSince } from "../release-names.ts";
+import { dayMs, maxCrashes } from "../protocol.ts";
 import type { Setup } from "../setup.ts";
-import type { Booking } from "../world/database.ts";
 import type { Answer, Member } from "../world/fleet.ts";
 import type { Call, Event, Journal, Refusal, Sent } from "../world/journal.ts";
 import type { Pause } from "../world/world.ts";
@@ -110,14 +108,6 @@ export function effectRetention(journal: Journal, from: number, to: number | und
 /** A retry or a replacement gives an effect new attempts, and new time for them. */
 export const retried = (journal: Journal, name: string): Event[] => about(journal, "retry", name);
 
-/** A job may leave an effect if someone freed the effect's line after the job had begun. */
-export const freedLine = (journal: Journal, line: string, begunAt: number): Event[] =>
-  between(journal, ["retry", "removal"], [begunAt, undefined]).filter((event) => event.line === line);
-
-/** A job fails if it loses the database. The times are those of its start and its end. */
-export const failedJob = (journal: Journal, from: number, to: number): Event[] =>
-  between(journal, ["cut"], [from, to]);
-
 /** The callback of a message is skipped if the answer to its commit is lost. The times are those of its handler and the next. */
 export const skippedCallback = (journal: Journal, from: number, to: number): Event[] =>
   between(journal, ["cut"], [from, to]);
@@ -179,7 +169,7 @@ export const copyInHand = (journal: Journal, { body }: Sent, at: number): Event[
 
 /**
  * A route may keep no copy of a webhook that it refuses if it has lost the database, or if it is stopping and has verified nothing. It also
- * leaves the webhook to another request with its id, which may have ended with its process, or in an old release.
+ * leaves the webhook to another request with its id, which may have ended with its process.
  */
 export const unkeptRefusal = (
   journal: Journal,
@@ -217,48 +207,6 @@ export const failedStart = (journal: Journal, { start, startedAt }: Member, fail
   /(connect|database system)[^]*A part has ended|CONNECTION_CLOSED/i.test(failure)
     ? between(journal, ["cut", "broker", "stall", "freeze"], [startedAt, undefined], [start.process])
     : [];
-
-/** A message has met the release before the upgrade, whose faults are not judged. */
-export const oldRelease = (journal: Journal, { sentAt }: Sent): Event[] =>
-  between(journal, ["old release"], [sentAt, sentAt]);
-
-/** The release before the upgrade may have requested an effect, or recorded its outcome, only if it has met the effect's message. */
-export function oldEffect(journal: Journal, { of }: EffectBody): Event[] {
-  const message = journal.original(of);
-  return message === undefined ? [] : oldRelease(journal, message);
-}
-
-const isBefore030 = ({ from }: Setup): boolean => from !== undefined && !isSince(from, "80943bf5");
-
-/**
- * docs/operations/upgrading.md: before 0.3.0, a relay records an effect as expired although an attempt whose answer was lost may have arrived. That
- * attempt is `call`. It was made while such a relay ran.
- */
-export const lostAttempt = (journal: Journal, setup: Setup, { at }: Call): Event[] =>
-  isBefore030(setup) ? between(journal, ["old release"], [at, at]) : [];
-
-/** Before 0.4.0, a relay takes status 500 for proof that nothing has arrived. */
-export const mistakenRefusal = (journal: Journal, { status, process }: Call): Event[] =>
-  status === 500 ? oldProcess(journal, process) : [];
-
-/**
- * docs/operations/upgrading.md: before 0.3.0, a relay sends an effect under its id without reserving that id. If another producer names a `later`
- * effect after the same message, that effect gets the same key.
- */
-export const unreservedId = (journal: Journal, setup: Setup, first: Call, later: Call): Event[] =>
-  isBefore030(setup) && later.effect.of === first.effect.of ? oldProcess(journal, first.process) : [];
-
-/** The calls and the end of a process are not judged if it ran the release before the upgrade. */
-export const oldProcess = ({ events, oldProcesses }: Journal, process: number): Event[] =>
-  oldProcesses.has(process) ? events.filter(({ kind }) => kind === "old release") : [];
-
-/** Old releases let handlers of a key overlap. `rows` are those of the message's key, and an old process must have booked one. */
-export const oldNeighbour = (journal: Journal, message: Sent, rows: readonly Booking[]): Event[] =>
-  rows.some(({ process }) => journal.oldProcesses.has(process)) ? oldRelease(journal, message) : [];
-
-/** 4b8679f stores a message without its source, and gives it to any handler. */
-export const lostSource = (journal: Journal, { from }: Setup, message: Sent): Event[] =>
-  from === "4b8679f" ? oldRelease(journal, message) : [];
 
 // These are margins: how much of something is allowed.
 
@@ -303,7 +251,7 @@ export const isStillRead = (words: readonly string[], said: string): boolean =>
 export const isOurDisk = (code: string): boolean => code === "commits-lost";
 
 /**
- * The doctor says that a sender must repeat requests. It cannot see the repeat if a kill has lost its count, or if an earlier release has taken it.
+ * The doctor says that a sender must repeat requests. It cannot see the repeat if a kill has lost its count.
  * A webhook must have been turned away, in a history with a pause or an outage. Only the way `http` has webhooks.
  */
 export const isRepeatUnseen = (

@@ -1,5 +1,4 @@
 import { consumer, type Body } from "../protocol.ts";
-import { isSince } from "../release-names.ts";
 import type { Evidence } from "./safety.ts";
 import { groupBy } from "./group-by.ts";
 
@@ -20,12 +19,10 @@ export const historyPromise = "a route's history equals what it has applied";
 
 const nameOf = ({ body }: Remembered): string => body.event ?? body.id;
 
-/** Compares the history of the routes with the bookings. Processes before 0.7.0 keep no history. */
+/** Compares the history of the routes with the bookings. */
 export function checkHistory(evidence: Evidence, { before, after }: Remembering): void {
   const { setup, journal, bookings } = evidence;
-  const keeps = (process: number): boolean =>
-    !journal.oldProcesses.has(process) || isSince(setup.from ?? "4b8679f", "e3030e72");
-  const booked = bookings.filter(({ by, process }) => by === consumer && keeps(process));
+  const booked = bookings.filter(({ by }) => by === consumer);
   const applied = after.filter(({ outcome }) => outcome === "applied");
   for (const { id, amount, way } of booked) {
     const rows = applied.filter((row) => nameOf(row) === id && row.body.amount === amount && row.way === way);
@@ -49,7 +46,6 @@ export function checkHistory(evidence: Evidence, { before, after }: Remembering)
 }
 
 function checkIgnored({ setup, journal, waiting, entries }: Evidence, rows: readonly Remembered[]): void {
-  if (setup.from !== undefined) return;
   for (const sent of journal.originals()) {
     const { type, id } = sent.body;
     const isOpen =

@@ -16,6 +16,7 @@ export const promises = [
   "no handler begins before the time that it asked for",
   "ids are kept for their retention",
   "a namesake from another producer or tenant is new",
+  "a claim in the caller's transaction commits or rolls back with it",
   "a route's history equals what it has applied",
   // Keys
   "keys keep their order",
@@ -41,7 +42,6 @@ export const promises = [
   "an outage does not fill the quarantine",
   "a relay waits as long as it is asked to",
   "the next relay waits too",
-  "a relay that runs until drained leaves nothing",
   "the answer to a cancellation or a replacement is true",
   "only a committed cancellation takes an effect back",
   "all relays together keep a rate limit",

@@ -364,20 +364,6 @@ test("two effects may have one id only if 30 days have passed between them", () 
   assert.deepEqual(brokenAfter(40, 50), ["two effects have two identities"]);
 });
 
-test("an upgrade excuses only a message that was sent while the old release ran", () => {
-  const excused = ["a message goes to the handler of its source", "handlers of one key never overlap"];
-  // m1 is sent at 1, and m2 at 2.
-  const brokenIfOldUntil = (to: number): string[] =>
-    brokenBy(({ setup, journal, bookings }) => {
-      setup.from = "4b8679f";
-      journal.record({ kind: "old release", from: 0, to });
-      journal.oldProcesses.add(1);
-      Object.assign(bookings[1]!, { process: 2, way: "http", seen: 0 });
-    });
-  assert.deepEqual(brokenIfOldUntil(2), []);
-  assert.deepEqual(brokenIfOldUntil(1), excused);
-});
-
 test('only with order "block" may a message be overtaken, and only one that went to quarantine', () => {
   const overtaken = (order: string, isQuarantined: boolean): string[] =>
     brokenBy((history) => {
@@ -389,39 +375,6 @@ test('only with order "block" may a message be overtaken, and only one that went
   assert.deepEqual(overtaken("block", true), []);
   assert.deepEqual(overtaken("block", false), ["keys keep their order"]);
   assert.deepEqual(overtaken("park-key", true), ["keys keep their order"]);
-});
-
-test("a wrong answer to a cancellation is excused only if a relay before 0.3.0 may have let the effect expire", () => {
-  // The call is at 200.
-  const brokenIf = (from: "4b8679f" | "80943bf5", outcome: "expired" | "sent", to = 250): string[] =>
-    brokenBy(({ setup, journal, owed }) => {
-      setup.from = from;
-      journal.record({ kind: "old release", from: 0, to });
-      Object.assign(owed[1]!, { outcome, effect: { ...effectOf("m2"), lifetimeMs: 5 } });
-      journal.changes.push({ effect: effectOf("m2"), kind: "cancel", answer: "cancelled" });
-    });
-  const wrong = ["the answer to a cancellation or a replacement is true"];
-  assert.deepEqual(brokenIf("4b8679f", "expired"), []);
-  assert.deepEqual(brokenIf("4b8679f", "sent"), wrong);
-  const both = ["an effect that expired did not arrive", ...wrong];
-  assert.deepEqual(brokenIf("80943bf5", "expired"), both);
-  assert.deepEqual(brokenIf("4b8679f", "expired", 150), both, "the old relays had stopped before the call");
-});
-
-test("two effects may have one key if they have one id, and a relay before 0.3.0 has sent the first", () => {
-  const brokenIf = (from: "a35947f0" | "80943bf5", oldProcess: number, of = "m1"): string[] =>
-    brokenBy(({ setup, journal, owed }) => {
-      setup.from = from;
-      journal.record({ kind: "old release", from: 0, to: 150 });
-      journal.oldProcesses.add(oldProcess);
-      const effect = effectOf(of, "web");
-      owed.push({ effect, key: undefined });
-      journal.calls.push({ ...callOf("m1", 300), effect, process: 2 });
-    });
-  assert.deepEqual(brokenIf("a35947f0", 1), []);
-  assert.deepEqual(brokenIf("a35947f0", 2), ["two effects have two identities"]);
-  assert.deepEqual(brokenIf("a35947f0", 1, "m2"), ["two effects have two identities"]);
-  assert.deepEqual(brokenIf("80943bf5", 1), ["two effects have two identities"]);
 });
 
 test("a booking in a pause is excused only if its own process stood still", () => {

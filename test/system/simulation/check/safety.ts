@@ -5,17 +5,7 @@ import type { Booking } from "../world/database.ts";
 import type { Sent } from "../world/journal.ts";
 import { checkDueTimes } from "./due-times.ts";
 import { checkEffects } from "./effect-safety.ts";
-import {
-  cameLate,
-  leftItsKey,
-  lostSource,
-  lostToOutages,
-  missedPause,
-  oldNeighbour,
-  oldRelease,
-  redelivery,
-  skippedCallback,
-} from "./excuses.ts";
+import { cameLate, leftItsKey, lostToOutages, missedPause, redelivery, skippedCallback } from "./excuses.ts";
 import { groupBy } from "./group-by.ts";
 import { isDone, type View } from "./view.ts";
 
@@ -40,7 +30,7 @@ export function checkSafety(evidence: Evidence): void {
   const live = evidence.bookings.filter(({ by }) => by === consumer);
   for (const rows of groupBy(live, ({ key }) => key)) {
     checkOrder(evidence, rows, sent);
-    checkTurns(evidence, rows, sent);
+    checkTurns(evidence, rows);
   }
   checkGroups(evidence, live);
   checkParked(evidence, live, sent);
@@ -79,7 +69,7 @@ function checkCommits({ setup, journal, bookings }: Evidence, sent: ReadonlyMap<
     const meant = decision?.kind === "repair" ? decision.amount : body.amount;
     const isMeant = amount === meant && (role === "original" || repairedAs !== undefined);
     journal.expect("the first payload is applied, or its repair", isMeant, `${amount} is booked`, id);
-    if (setup.ways.length > 1 && lostSource(journal, setup, message).length === 0)
+    if (setup.ways.length > 1)
       journal.expect(
         "a message goes to the handler of its source",
         way === sentBy,
@@ -99,7 +89,7 @@ function checkOrder(
   for (const [index, message] of firsts.entries()) {
     const { id } = message.body;
     if (leftItsKey(journal, setup, message).length > 0) continue;
-    const keepsQueue = redelivery(journal, setup, message).length + oldRelease(journal, message).length === 0;
+    const keepsQueue = redelivery(journal, setup, message).length === 0;
     for (const [place, other] of firsts.entries()) {
       const overtaken = [place > index, `${other.body.id} was applied before it`, id] as const;
       if (mustPrecede(setup, message, other)) journal.expect("keys keep their order", ...overtaken);
@@ -167,13 +157,8 @@ function checkParked(
 }
 
 /** Each handler of a key begins after the one before has committed, and has run its callbacks. */
-function checkTurns(
-  { setup, journal }: Evidence,
-  rows: readonly Booking[],
-  sent: ReadonlyMap<string, Sent>,
-): void {
+function checkTurns({ setup, journal }: Evidence, rows: readonly Booking[]): void {
   for (const [index, { id, seen, cached, stamp, process, at }] of rows.entries()) {
-    if (oldNeighbour(journal, sent.get(id)!, rows).length > 0) continue;
     const before = rows[index - 1];
     if (seen !== null && rows.length > 1)
       journal.expect(

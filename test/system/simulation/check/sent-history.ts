@@ -13,17 +13,15 @@ export async function sentHistory({ database }: World): Promise<Row[]> {
   return (await database.pool.query<Row>(selects.join(" union all "))).rows;
 }
 
-/** Returns the outcomes that the history may have for an effect that has ended with this result. */
-function endsOf({ changes }: Journal, name: string, result: string): readonly string[] {
-  if (result !== "expired" && result !== "ambiguous") return [result];
+/** Returns the outcome that the history must have for an effect that has ended with this result. */
+function endOf({ changes }: Journal, name: string, result: string): string {
+  if (result !== "expired" && result !== "ambiguous") return result;
   // A replacement that is answered with "cancelled" promises that the effect is never sent.
-  const takenBack = changes.filter(
+  const isTakenBack = changes.some(
     ({ effect, kind, answer }) =>
       effectName(effect) === name && (kind === "cancel" || answer === "cancelled"),
   );
-  if (takenBack.some(({ isBefore0110 }) => isBefore0110 !== true)) return ["cancelled"];
-  // CHANGELOG.md, "Upgrade from 0.10.0": an older schema ignores a late cancellation, and "ambiguous" does not tell whether it was late.
-  return takenBack.length > 0 && result === "ambiguous" ? ["cancelled", "expired"] : ["expired"];
+  return isTakenBack ? "cancelled" : "expired";
 }
 
 /**
@@ -44,10 +42,10 @@ export function checkSentHistory(
       )
       .map((row) => row.outcome)
       .join();
-    const truths = isOpen ? [""] : endsOf(journal, effectName(effect), outcome);
+    const truth = isOpen ? "" : endOf(journal, effectName(effect), outcome);
     journal.expect(
       "a destination's history has each ended effect once, with its outcome",
-      truths.includes(kept),
+      kept === truth,
       `${effectName(effect)} is ${outcome}, and its rows say: ${kept || "nothing"}`,
       effect.of,
     );

@@ -1,5 +1,5 @@
 import { consumer, type DestinationName } from "../protocol.ts";
-import { beginsBefore050, type Setup } from "../setup.ts";
+import type { Setup } from "../setup.ts";
 import type { Booking } from "../world/database.ts";
 import type { Mood } from "../world/destinations.ts";
 import type { Journal, Sent } from "../world/journal.ts";
@@ -35,8 +35,8 @@ export function openMessages(view: View): Sent[] {
   const parks = setup.order !== "skip" && setup.protect !== "versions";
   const heldKeys = entries
     .filter(({ message, row }) => parks && message?.role === "original" && row.code !== "payload-conflict")
-    // Since 0.5.0, a webhook that fails holds up nothing.
-    .filter(({ message }) => message!.way !== "http" || beginsBefore050(setup))
+    // A webhook that fails holds up nothing.
+    .filter(({ message }) => message!.way !== "http")
     .map(({ message }) => message!.body.key);
   return [...journal.sent.values()].filter(
     (sent) => !heldKeys.includes(sent.body.key) && (sent.acknowledgedAt === undefined || !isDone(view, sent)),

@@ -8,7 +8,7 @@ import * as product from "../product.ts";
 import { consumer, producer } from "../protocol.ts";
 import type { Setup } from "../setup.ts";
 import { Database } from "../world/database.ts";
-import { handlerOf, storeOf } from "./application.ts";
+import { handlerOf } from "./application.ts";
 
 test("the handler that returns statements shares transactions, so that histories reach that path", async (t) => {
   const plain = {
@@ -23,15 +23,16 @@ test("the handler that returns statements shares transactions, so that histories
   const database = new Database(await testUrl(), name, setup);
   onTestEnd(t, () => database.close());
   await database.create(product);
-  const store = storeOf(product, database.pool, { setup, name });
-  const outboxOf = () => assert.fail("The handler has its own outbox.");
+  const outbox = () => assert.fail("The handler has its own outbox.");
   const handler = handlerOf(
-    { product, setup, name, by: consumer, process: 1, outboxOf, meet: () => undefined },
+    { product, setup, name, by: consumer, process: 1, outbox, meet: () => undefined },
     "orders",
   );
   const payload = JSON.stringify({ key: "k", version: 1, amount: 1, tenant: "", effects: [] });
   const messages = Array.from({ length: 50 }, (_, n) => ({ producer, id: `m${n}`, key: "k", payload }));
-  await product.core.createInbox({ store, consumer }).processBatch(messages, handler);
+  const routes = { orders: { handler, transactions: "auto" } } as const;
+  const declared = product.core.defineConsumer({ name: consumer, pool: database.pool, schema: name, routes });
+  await declared.route("orders").processBatch(messages);
   const { rows } = await database.pool.query<{ size: number }>(
     `select count(*)::int as size from ${name}.booking group by xmin::text`,
   );

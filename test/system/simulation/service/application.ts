@@ -3,28 +3,19 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import type {
   BuiltStatement,
+  ConsumerDefinition,
+  ConsumerOutbox,
   Handler,
   HandlerContext,
-  InboxOptions,
   ManySchemasOptions,
   Message,
   MessageHandler,
-  Outbox,
   PayloadKeys,
   formats,
 } from "transactional-inbox";
-import {
-  consumer,
-  isForLater,
-  now,
-  producer,
-  schemaOf,
-  type Body,
-  type EffectBody,
-  type Start,
-} from "../protocol.ts";
+import { consumer, isForLater, now, producer, schemaOf, type Body, type EffectBody } from "../protocol.ts";
 import type { Product } from "../release.ts";
-import { isCall, type Setup } from "../setup.ts";
+import { isCall, keepsHistory, type Setup } from "../setup.ts";
 import { payloadKeys } from "./config.ts";
 
 /** What a handler does beside its booking. */
@@ -43,7 +34,8 @@ export interface Application {
   /** Who handles: the consumer or a replay. */
   readonly by: string;
   readonly process: number;
-  readonly outboxOf: (schema: string) => Outbox;
+  /** The outbox of the consumer, for effects outside the handler's context. */
+  readonly outbox: () => ConsumerOutbox;
   /** Called for each message. It may throw. */
   readonly meet: (body: Body, way: string) => Conduct | undefined;
   /** Called if a message is premature, and the message that it needs is not booked. It throws. */
@@ -84,7 +76,8 @@ export const formatOf = ({ core }: Product, setup: Setup): ReturnType<typeof for
 export const encryptionOf = ({ encrypted }: Setup): { readonly payloadKeys?: PayloadKeys } =>
   encrypted ? { payloadKeys } : {};
 
-type Named = Pick<Start, "setup" | "name">;
+export const historyOf = (setup: Setup): { readonly history?: string } =>
+  keepsHistory(setup) ? { history: "30d" } : {};
 
 /** Says in which schema each tenant has its inbox. */
 export const schemasOf = (name: string): Pick<ManySchemasOptions, "schema" | "schemas"> => ({
@@ -92,18 +85,13 @@ export const schemasOf = (name: string): Pick<ManySchemasOptions, "schema" | "sc
   schemas: `${name}_*`,
 });
 
-export const storeOf = ({ core }: Product, pool: unknown, { setup, name }: Named): InboxOptions["store"] =>
-  setup.tenants.length === 0
-    ? core.postgres(pool, { schema: name, ...encryptionOf(setup) })
-    : core.postgres(pool, { ...schemasOf(name), ...encryptionOf(setup) });
-
-export const aroundOf = ({ outbox }: Setup): Pick<InboxOptions, "around"> =>
+export const aroundOf = ({ outbox }: Setup): Pick<ConsumerDefinition, "around"> =>
   outbox === "around" ? { around: (context, next) => contexts.run(context, next) } : {};
 
 /** Returns a handler that books each message as a row, and requests its effects. */
 export function handlerOf(application: Application, way: string): Handler {
   const { product, setup } = application;
-  const { batch, byType } = product.core;
+  const { byType } = product.core;
   const returning: MessageHandler = (message, context) => {
     const { failsAtCommit, verdict } = begin(application, way, message, context);
     for (const effect of effectsOf(application, message)) outboxIn(setup, context).send(effect);
@@ -118,9 +106,11 @@ export function handlerOf(application: Application, way: string): Handler {
   };
   const reading: MessageHandler = (message, context) => readThenBook(application, way, message, context);
   if (setup.form === "batch" && !isCall(way) && application.by === consumer) {
-    return batch(async (messages, context) => {
-      for (const message of messages) await readThenBook(application, way, message, context);
-    });
+    return {
+      async handleBatch(messages, context) {
+        for (const message of messages) await readThenBook(application, way, message, context);
+      },
+    };
   }
   const handle: MessageHandler = (message, context) =>
     (setup.form === "statements" && bodyOf(message).needs === undefined ? returning : reading)(
@@ -166,7 +156,7 @@ async function readThenBook(
   const { failsAtCommit, keepsTransaction, verdict } = begin(application, way, message, context);
   if (failsAtCommit) await tx.query(breach(application, message));
   for (const effect of effectsOf(application, message)) {
-    if (setup.outbox === "own") await application.outboxOf(schema).send(tx, { ...effect, id: effect.id! });
+    if (setup.outbox === "own") await application.outbox().send(tx, { ...effect, id: effect.id! });
     else outboxIn(setup, context).send(effect);
   }
   // If this worked, the message would be booked twice. The messages of a batch share their handler, which may still run then.
@@ -210,7 +200,7 @@ function begin(
   return conduct ?? {};
 }
 
-function booking(
+export function booking(
   { product, setup, name, by, process }: Application,
   way: string,
   message: Message,
@@ -232,7 +222,7 @@ function effectsOf(
   message: Message,
 ): Parameters<HandlerContext["outbox"]["send"]>[0][] {
   const { id, key, effects } = bodyOf(message);
-  const inheritsTenant = setup.declared && setup.form !== "batch" && setup.outbox !== "own";
+  const inheritsTenant = setup.form !== "batch" && setup.outbox !== "own";
   return effects.map((wish) => ({
     ...(hasGivenIds(setup) ? { id: givenId(id, by) } : {}),
     destination: wish.destination,

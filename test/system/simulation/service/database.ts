@@ -5,11 +5,15 @@ import type { Setup } from "../setup.ts";
 import type { Application } from "./application.ts";
 import { useBeside } from "./neighbour.ts";
 
+type Query = (text: string) => Promise<unknown>;
+
 /** The pool of a process, and its ORM if it has one. */
 export interface Database extends Pick<Application, "throughOrm"> {
   readonly pool: unknown;
   /** Runs a query of the application on the pool. */
-  readonly query: (text: string) => Promise<unknown>;
+  readonly query: Query;
+  /** Runs work in a transaction of the application. It rolls back if the work throws. */
+  readonly inTransaction: (work: (tx: unknown, query: Query) => Promise<void>) => Promise<unknown>;
   readonly orm?: unknown;
 }
 
@@ -25,11 +29,14 @@ export async function openDatabase({ setup, databaseUrl, name }: Start): Promise
       onnotice: () => undefined,
     });
     const query: Database["query"] = (text) => pool.unsafe(text);
-    if (setup.joined !== true) return { pool, query };
+    const inTransaction: Database["inTransaction"] = (work) =>
+      pool.begin((tx) => work(tx, (text) => tx.unsafe(text)));
+    if (setup.joined !== true) return { pool, query, inTransaction };
     const orm = core.joined(pool);
     return {
       pool,
       query,
+      inTransaction,
       orm,
       throughOrm: (_, text, values) => orm.begin((tx) => tx.unsafe(text, values as string[])),
     };
@@ -45,7 +52,26 @@ export async function openDatabase({ setup, databaseUrl, name }: Start): Promise
   pool.on("error", () => undefined);
   if (setup.neighbour) void useBeside(pool);
   const orm = await ormOf(setup.client, pool, databaseUrl);
-  return { pool, query: (text) => pool.query(text), ...(setup.joined === true ? join(setup, orm) : orm) };
+  return {
+    pool,
+    query: (text) => pool.query(text),
+    inTransaction: (work) => inTransactionOf(pool, work),
+    ...(setup.joined === true ? join(setup, orm) : orm),
+  };
+}
+
+async function inTransactionOf(pool: pg.Pool, work: Parameters<Database["inTransaction"]>[0]): Promise<void> {
+  const client = await pool.connect();
+  try {
+    await client.query("begin");
+    await work(client, (text) => client.query(text));
+    await client.query("commit");
+  } catch (error) {
+    await client.query("rollback");
+    throw error;
+  } finally {
+    client.release();
+  }
 }
 
 type Orm = Pick<Database, "orm" | "throughOrm">;

@@ -1,39 +1,52 @@
-import type { Consumer, ConsumerDefinition, Run, formats } from "transactional-inbox";
+import { once } from "node:events";
+import type { Consumer, ConsumerDefinition, Run } from "transactional-inbox";
 import { tuning } from "../../../../src/util/tuning.ts";
-import { consumer as name, timing } from "../protocol.ts";
-import { beginsBefore050, keepsHistory, type Way } from "../setup.ts";
-import { encryptionOf, handlerOf, schemasOf } from "./application.ts";
+import { consumer as name, routeName, timing, type Start } from "../protocol.ts";
+import type { Way } from "../setup.ts";
+import { encryptionOf, handlerOf, historyOf, schemasOf, type Application } from "./application.ts";
 import { destinationsOf } from "./destinations.ts";
-import {
-  archiveOf,
-  byHand,
-  progressOf,
-  troublesOf,
-  type Materials,
-  type Running,
-  type Served,
-} from "./parts.ts";
 import { report } from "./report.ts";
 import { schedule } from "./scheduled.ts";
-import { queueFormatOf, watched } from "./sources.ts";
+import { queueFormatOf, watched, type SourceOf } from "./sources.ts";
 import { webhookOf } from "./webhook.ts";
 
 type Route = ConsumerDefinition["routes"][string];
 
-/** No route has the name under which the older calls store its messages. */
-const routeName = (way: Way): string => `by-${way}`;
-
-/** Starts the service with `defineConsumer`, with a route for each way. */
-export async function serveDeclared(materials: Materials): Promise<Served> {
-  const { product, setup } = materials.application;
-  const define = product.core.defineConsumer as (definition: ConsumerDefinition) => Consumer;
-  const consumer = define(definitionOf(materials));
-  return {
-    ...(await (setup.scheduled ? withSchedule(consumer, materials) : lasting(consumer, materials))),
-    accept: (message) => consumer.route(routeName("accept")).accept(message),
-    call: (message) => consumer.route(routeName("call")).process(message),
-  };
+/** What the service is made of. */
+export interface Materials {
+  readonly start: Start;
+  readonly application: Application;
+  readonly pool: unknown;
+  readonly orm: unknown;
+  readonly options: Partial<ConsumerDefinition>;
+  readonly sourceOf: SourceOf;
 }
+
+/** A service that has started. */
+export interface Running {
+  readonly fetch: (request: Request) => Promise<Response>;
+  /** Names the parts whose health is not `ok`. */
+  readonly troubles: () => Promise<string[]>;
+  readonly finished: Promise<unknown>;
+}
+
+/** Declares the service, with a route for each way. */
+export function declareService(materials: Materials): Consumer {
+  const { core } = materials.application.product;
+  return (core.defineConsumer as (definition: ConsumerDefinition) => Consumer)(definitionOf(materials));
+}
+
+/** Starts the service, and stops it on SIGTERM. */
+export const startService = (consumer: Consumer, materials: Materials): Promise<Running> =>
+  materials.start.setup.scheduled ? withSchedule(consumer, materials) : lasting(consumer);
+
+/** Ids are deleted only as far as each source has reported its progress. The source of a killed process can be retired after four reports. */
+const progressOf = ({ forgets }: Start["setup"]): { readonly progressEveryMs: number } => ({
+  progressEveryMs: forgets ? 250 : 1_500,
+});
+
+const troublesOf = (states: readonly (readonly [string, { readonly status: string }])[]): string[] =>
+  states.filter(([, { status }]) => status !== "ok").map(([name, { status }]) => `${name} is ${status}`);
 
 function definitionOf(materials: Materials): ConsumerDefinition {
   const { start, application, pool, orm, options } = materials;
@@ -48,7 +61,7 @@ function definitionOf(materials: Materials): ConsumerDefinition {
     ...timing,
     ...(setup.tenants.length === 0 ? { schema: start.name } : schemasOf(start.name)),
     ...encryptionOf(setup),
-    // A declared consumer has no option for this, and a history cannot wait for its usual 15 seconds.
+    // A consumer has no option for this, and a history cannot wait for its usual 15 seconds.
     ...({ [tuning]: progressOf(setup) } as object),
     name,
     pool,
@@ -62,64 +75,49 @@ function definitionOf(materials: Materials): ConsumerDefinition {
 }
 
 function routeOf(materials: Materials, way: Way): Route {
-  const { start, application, sources } = materials;
+  const { start, application } = materials;
   const { product, setup } = application;
-  const routeWith = (formerName: string, parts: Partial<Route>): Route => ({
+  const routeWith = (parts: Partial<Route>): Route => ({
     handler: handlerOf(application, way),
     ...(setup.ignoresCopies && { ignore: (message) => "shape" in (message.json() as object) }),
-    ...(keepsHistory(setup) && { history: "30d" }),
+    ...historyOf(setup),
     ...(setup.decodesJson === true && { decodeJsonValues: true }),
     ...(setup.deadLetters === true && { deadLetters: "dead" }),
     transactions: setup.transactions,
-    formerNames: beginsBefore050(setup) ? [formerName] : [],
     ...parts,
   });
-  if (way === "accept" || way === "call") return routeWith(way, {});
-  if (way === "http") {
-    const { identity, ...webhook } = webhookOf(product, setup);
-    const format = identity as formats.Format;
-    return routeWith(`http:${format.name}`, { format, webhook: { ...webhook, path: "/http" } });
-  }
+  if (way === "accept" || way === "call") return routeWith({});
+  if (way === "http") return routeWith(webhookOf(product, setup));
   const format = queueFormatOf(product, start);
-  return routeWith(sources[way]!.name, { format, mode: setup.mode, source: sourceFor(materials, way) });
+  return routeWith({ format, mode: setup.mode, source: sourceFor(materials, way) });
 }
 
 const sourceFor =
   ({ start, sourceOf }: Materials, way: Way): NonNullable<Route["source"]> =>
   ({ identity }) =>
-    watched(sourceOf(start.queues[way]!, way, identity));
+    watched(sourceOf(start.queues[way]!, identity));
 
-async function lasting(consumer: Consumer, materials: Materials): Promise<Running> {
-  const runs = archiveOf(materials);
-  const archive = await byHand(materials.application.product, { runs, receivers: {}, relays: [] });
+async function lasting(consumer: Consumer): Promise<Running> {
   const { fetch, finished, health } = await consumer.start({ port: false });
-  return {
-    fetch,
-    finished: Promise.all([finished, archive.finished]),
-    troubles: async () => [
-      ...troublesOf(Object.entries((await health()).runs)),
-      ...(await archive.troubles()),
-    ],
-  };
+  return { fetch, finished, troubles: async () => troublesOf(Object.entries((await health()).runs)) };
 }
 
 /** Only the queues are read all the time. Calls of `runDue` do the rest. */
 async function withSchedule(consumer: Consumer, materials: Materials): Promise<Running> {
-  const { product, setup } = materials.application;
-  const runs = { ...archiveOf(materials) };
-  for (const way of setup.ways.filter((one) => one in materials.sources)) {
-    const run: Run = await consumer.route(routeName(way)).run(sourceFor(materials, way));
-    runs[way] = () => run;
-  }
-  const running = await byHand(product, { runs, receivers: {}, relays: [] });
+  const { setup, queues } = materials.start;
+  const runs: [Way, Run][] = [];
+  for (const way of setup.ways.filter((one) => one in queues))
+    runs.push([way, await consumer.route(routeName(way)).run(sourceFor(materials, way))]);
+  const stopped = once(process, "SIGTERM").then(() => Promise.all(runs.map(([, run]) => run.stop())));
   const calls = schedule(async (times) => {
     if (!setup.newInstances) return consumer.runDue(times);
     const instance = consumer.with({});
     return instance.runDue(times).finally(() => instance.close());
   });
   return {
-    ...running,
+    troubles: async () =>
+      troublesOf(await Promise.all(runs.map(async ([way, run]) => [way, await run.health()] as const))),
     fetch: (request) => consumer.route(routeName("http")).fetch(request),
-    finished: Promise.all([running.finished, calls]),
+    finished: Promise.all([stopped, calls, ...runs.map(([, run]) => run.finished)]),
   };
 }

@@ -1,5 +1,5 @@
 import { request, type IncomingMessage } from "node:http";
-import type { Answer, Effect, RelayOptions } from "transactional-inbox/relay";
+import type { Answer, Destination, Effect } from "transactional-inbox/relay";
 import { throughPlainNats } from "../../plain-nats.ts";
 import { destinationNames, now, rateLimit, retryOf, type Report, type Start } from "../protocol.ts";
 import type { Product } from "../release.ts";
@@ -11,7 +11,7 @@ export function destinationsOf(
   { relay }: Product,
   start: Pick<Start, "setup" | "destinationUrl" | "process">,
   report: (what: Report) => void,
-): RelayOptions["destinations"] {
+): Record<string, Destination> {
   const { setup, destinationUrl } = start;
   const options = {
     timeoutMs: setup.callTimeoutMs,

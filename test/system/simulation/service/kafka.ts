@@ -19,14 +19,14 @@ async function clientOf({ kafka }: Product, { setup, brokerUrl }: Start): Promis
     kafka.kafkajs(Kafka, { brokers: brokerUrl.split(","), logLevel: logLevel.NOTHING }, { consumer });
 }
 
-/** All runs of a consumer have one group, as docs/sources/kafka.md says. The archive is another consumer. */
+/** All runs of a consumer have one group, as docs/sources/kafka.md says. */
 export const open: OpenBroker = async (product, start) => {
   const client = await clientOf(product, start);
-  return (queue, way, identity) =>
+  return (queue, identity) =>
     product.kafka.kafka({
       client: client(),
       topics: topicsOf(queue, start.setup),
-      groupId: way === "archive" ? `${start.name}-archive` : start.name,
+      groupId: start.name,
       identity,
     });
 };

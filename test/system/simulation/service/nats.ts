@@ -4,6 +4,6 @@ import type { OpenBroker } from "./sources.ts";
 
 export const open: OpenBroker = async (product, { brokerUrl: url }) => {
   const client = jetstream(await connect({ servers: url, maxReconnectAttempts: -1, reconnectTimeWait: 100 }));
-  return (stream, _way, identity) =>
+  return (stream, identity) =>
     product.nats.nats({ jetstream: client, stream, consumer: "service", identity });
 };

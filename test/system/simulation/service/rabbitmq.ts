@@ -3,7 +3,7 @@ import type { OpenBroker } from "./sources.ts";
 
 export const open: OpenBroker =
   async (product, { brokerUrl, setup }) =>
-  (queue, _way, identity) =>
+  (queue, identity) =>
     product.rabbitmq.rabbitmq({
       client: () => connect(brokerUrl),
       queue,

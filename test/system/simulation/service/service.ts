@@ -2,27 +2,28 @@
 import { createServer, type RequestListener } from "node:http";
 import { text } from "node:stream/consumers";
 import { inspect } from "node:util";
-import type { Logger } from "transactional-inbox";
+import type { Consumer, Logger, MessageInput } from "transactional-inbox";
 import * as product from "../product.ts";
 import {
   consumer,
   now,
   producer,
   retryOf,
+  routeName,
+  schemaOf,
   timing,
   type Body,
   type Command,
+  type OwnTransaction,
   type Start,
 } from "../protocol.ts";
 import { isCall, type Way } from "../setup.ts";
-import { aroundOf, bodyOf, encryptionOf, type Application, type Conduct } from "./application.ts";
-import { openDatabase } from "./database.ts";
-import { serveDeclared } from "./declared.ts";
-import type { Served } from "./parts.ts";
+import { aroundOf, bodyOf, booking, type Application, type Conduct } from "./application.ts";
+import { openDatabase, type Database } from "./database.ts";
+import { declareService, startService, type Running } from "./declared.ts";
 import { reached, setTrap, watchEvents } from "./points.ts";
 import { report } from "./report.ts";
 import { openBroker, queueFormatOf } from "./sources.ts";
-import { serveWithCalls } from "./with-calls.ts";
 
 const { core, http } = product;
 const start = JSON.parse(process.argv[2]!) as Start;
@@ -69,29 +70,65 @@ function meet({ id, nature, version, asksForMs }: Body, way: string): Conduct {
   return { failsAtCommit, keepsTransaction: nature === "careless" };
 }
 
-/** Gives a payload to `process` or to `accept`, and resolves with whether it was taken. */
-async function take(payload: string, give: Served["accept"]): Promise<boolean> {
+function messageOf(payload: string): MessageInput {
   const { id, tenant, key, type, time } = JSON.parse(payload) as Body;
-  const sentAt = setup.forgets ? { time: new Date(time!) } : {};
-  return (await give({ producer, tenant, id, key, type, payload, ...sentAt })).settle === "ack";
+  return { producer, tenant, id, key, type, payload, ...(setup.forgets && { time: new Date(time!) }) };
 }
 
-function listenerOf({ fetch, troubles, accept, call }: Served): RequestListener {
+/** What the service does for the requests that are not webhooks. */
+interface Calls {
+  readonly declared: Consumer;
+  readonly application: Application;
+  readonly inTransaction: Database["inTransaction"];
+}
+
+/** Gives a payload to `process` or to `accept`, and resolves with whether it was taken. */
+async function take({ declared }: Calls, way: "call" | "accept", payload: string): Promise<boolean> {
+  const route = declared.route(routeName(way));
+  const { settle } = await route[way === "call" ? "process" : "accept"](messageOf(payload));
+  return settle === "ack";
+}
+
+/** Resolves with the outcome, also if the transaction was asked to roll back. */
+async function bookInTransaction(
+  { declared, application, inTransaction }: Calls,
+  { way, payload, commits }: OwnTransaction,
+): Promise<string> {
+  const given = messageOf(payload);
+  const rollback = new Error("The application has changed its mind.");
+  let outcome = "";
+  await inTransaction(async (tx, query) => {
+    await query(`set local search_path = ${schemaOf(name, given.tenant ?? "")}`);
+    ({ outcome } = await declared
+      .route(routeName(way))
+      .processInTransaction(tx, given, (message) => booking(application, way, message, null)));
+    if (!commits) throw rollback;
+  }).catch((error: unknown) => {
+    if (error !== rollback) throw error;
+  });
+  return outcome;
+}
+
+function listenerOf({ fetch, troubles }: Running, calls: Calls): RequestListener {
   const receive = http.toNodeListener(fetch);
   return (request, response) => {
     const answer = (status: number, body = ""): void => void response.writeHead(status).end(body);
-    const fail = (): void => answer(503);
+    const fail = (error: unknown): void => answer(503, String(error));
     if (request.url === "/http") void receive(request, response);
     else if (request.url === "/health") troubles().then((found) => answer(200, found.join(", ")), fail);
+    else if (request.url === "/transaction")
+      text(request)
+        .then((asked) => bookInTransaction(calls, JSON.parse(asked) as OwnTransaction))
+        .then((outcome) => answer(200, outcome), fail);
     else
       text(request)
-        .then((payload) => take(payload, request.url === "/call" ? call : accept))
+        .then((payload) => take(calls, request.url === "/call" ? "call" : "accept", payload))
         .then((taken) => answer(taken ? 200 : 503), fail);
   };
 }
 
 async function serve(): Promise<void> {
-  const [{ pool, query, orm, throughOrm }, sourceOf] = await Promise.all([
+  const [{ pool, query, inTransaction, orm, throughOrm }, sourceOf] = await Promise.all([
     openDatabase(start),
     openBroker(product, start),
   ]);
@@ -106,11 +143,7 @@ async function serve(): Promise<void> {
     name,
     by: consumer,
     process: start.process,
-    outboxOf: (schema) =>
-      core.createOutbox({
-        store: core.postgres(pool, { schema, ...encryptionOf(setup) }),
-        producer: consumer,
-      }),
+    outbox: () => declared.outbox,
     meet,
     fail,
     throughOrm,
@@ -126,17 +159,18 @@ async function serve(): Promise<void> {
     ...(setup.isolation === "read committed" ? {} : { isolation: setup.isolation }),
   };
   const format = queueFormatOf(product, start);
-  const sources = Object.fromEntries(
-    Object.entries(start.queues).map(([way, queue]) => [way, sourceOf(queue, way, format)]),
+  const names = Object.fromEntries(
+    Object.entries(start.queues).map(([way, queue]) => [way, sourceOf(queue, format).name]),
   );
-  const given = { start, application, pool, orm, options, sources, sourceOf };
-  const served = await (setup.declared ? serveDeclared(given) : serveWithCalls(given));
-  const names = Object.fromEntries(Object.entries(sources).map(([way, source]) => [way, source.name]));
-  const server = createServer(listenerOf(served)).listen(start.socket, () =>
-    report({ kind: "ready", sources: names }),
+  const materials = { start, application, pool, orm, options, sourceOf };
+  const declared: Consumer = declareService(materials);
+  const running = await startService(declared, materials);
+  const server = createServer(listenerOf(running, { declared, application, inTransaction })).listen(
+    start.socket,
+    () => report({ kind: "ready", sources: names }),
   );
   process.once("SIGTERM", () => server.close());
-  await served.finished;
+  await running.finished;
 }
 
 // On a machine that is this slow, a lease may end although nothing has died.

@@ -6,7 +6,7 @@ import { withRegistry } from "./registry.ts";
 import { report } from "./report.ts";
 
 /** Makes the source of a queue. */
-export type SourceOf = (queue: string, way: string, identity: ReturnType<typeof formatOf>) => Source;
+export type SourceOf = (queue: string, identity: ReturnType<typeof formatOf>) => Source;
 
 /** Connects to a broker. */
 export type OpenBroker = (product: Product, start: Start) => Promise<SourceOf>;

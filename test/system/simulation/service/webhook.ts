@@ -1,6 +1,5 @@
 import { createHmac } from "node:crypto";
-import type { HttpReceiverOptions } from "transactional-inbox/http";
-import { senderIn } from "../../../../src/message/senders/sender.ts";
+import type { Format, Webhook } from "transactional-inbox";
 import { storeAfterMs, type Body } from "../protocol.ts";
 import type { Product } from "../release.ts";
 import type { Setup } from "../setup.ts";
@@ -30,7 +29,7 @@ function assertGenuine(request: Parameters<typeof isGenuine>[0]): void {
 }
 
 /** Reads each request as a list that holds its message twice. */
-const listOf = ({ core }: Product, setup: Setup): HttpReceiverOptions["identity"] =>
+const listOf = ({ core }: Product, setup: Setup): Format =>
   core.formats.custom(({ body: payload }) => {
     const { id, key, type, tenant, time } = JSON.parse(Buffer.from(payload!).toString()) as Partial<Body>;
     const message = {
@@ -45,54 +44,34 @@ const listOf = ({ core }: Product, setup: Setup): HttpReceiverOptions["identity"
     return id === undefined ? [message] : [message, message];
   });
 
-type Reading = Pick<HttpReceiverOptions, "identity" | "verify">;
+interface Reading {
+  /** A sender brings its own. */
+  readonly format?: Format;
+  readonly webhook: Webhook;
+}
 
-/** How the receiver reads, verifies and stores a request. */
-export const webhookOf = (
-  product: Product,
-  setup: Setup,
-): Reading & Pick<HttpReceiverOptions, "storeAfterMs"> => ({
-  ...readingOf(product, setup),
-  ...(setup.storesWebhooks && { storeAfterMs }),
-});
+/** How the route reads, verifies and stores a request. */
+export function webhookOf(product: Product, setup: Setup): Reading {
+  const reading = readingOf(product, setup);
+  const webhook = { ...reading.webhook, path: "/http", ...(setup.storesWebhooks && { storeAfterMs }) };
+  return { ...reading, webhook };
+}
 
 function readingOf(product: Product, setup: Setup): Reading {
-  const identity = formatOf(product, setup);
-  // 80943bf5 reads no list, and takes a verdict for a yes.
-  const isNew = "runDue" in product.core;
+  const format = formatOf(product, setup);
   const tenant = setup.tenants.length === 0 ? {} : { tenantFrom: { path: "/tenant" } };
   switch (setup.webhook) {
     case "unsigned":
-      return { identity, verify: () => true };
+      return { format, webhook: { verify: () => true } };
     case "function":
       return {
-        identity: isNew && setup.times !== "zoneless" ? listOf(product, setup) : identity,
-        verify: isGenuine,
+        format: setup.times === "zoneless" ? format : listOf(product, setup),
+        webhook: { verify: isGenuine },
       };
     case "vendor":
-      if (setup.declared) return { identity, verify: product.http.unlessThrows(assertGenuine) };
-      return {
-        identity,
-        // Some libraries throw for a missing signature, and return a verdict for a wrong one.
-        verify: product.http.verifiedBy((request) => {
-          if (!request.headers.has(signatureHeader)) throw new Error("The signature is missing.");
-          return isNew ? { valid: isGenuine(request) } : isGenuine(request);
-        }),
-      };
-    case "shopify": {
-      const webhook = product.senders.shopify({ secret, ...partsOf(setup), ...tenant });
-      return { ...webhook, identity: senderIn(webhook)!.format };
-    }
-    case "github": {
-      // A history that begins with 0.5.0 moves this route to its sender, and back.
-      if (setup.declared && Object.keys(product.senders).includes("github")) {
-        const webhook = product.senders.github({ secret, ...partsOf(setup), ...tenant });
-        return { ...webhook, identity: senderIn(webhook)!.format };
-      }
-      return {
-        identity: product.core.formats.github({ ...partsOf(setup), ...tenant }),
-        verify: { scheme: "github", secret },
-      };
-    }
+      return { format, webhook: { verify: product.http.unlessThrows(assertGenuine) } };
+    case "shopify":
+    case "github":
+      return { webhook: product.senders[setup.webhook]({ secret, ...partsOf(setup), ...tenant }) };
   }
 }

@@ -1,23 +1,31 @@
 // What other parts of the application do, in transactions of their own.
 import type { Random } from "../../../../examples/demo/random.ts";
-import { consumer, producer, schemaOf, type DestinationName, type EffectBody } from "../protocol.ts";
-import { givenId } from "../service/application.ts";
+import {
+  consumer,
+  producer,
+  routeName,
+  schemaOf,
+  type DestinationName,
+  type EffectBody,
+} from "../protocol.ts";
+import { givenId, historyOf } from "../service/application.ts";
+import { declare } from "./declare.ts";
 import { effectName } from "./journal.ts";
+import { hasProcessInTransaction } from "./own-transactions.ts";
 import type { World } from "./world.ts";
 
 /** Claims the id of an applied message for another producer or tenant, and rolls back. */
 export async function namesake(world: World, random: Random): Promise<string | undefined> {
-  const { database, journal, name, release } = world;
+  const { database, journal, name } = world;
   const taken = journal.originals().filter(({ acknowledgedAt }) => acknowledgedAt !== undefined);
-  if (!world.upgraded || world.paused || taken.length === 0) return undefined;
+  if (!hasProcessInTransaction(world) || world.paused || taken.length === 0) return undefined;
   const { text, body } = random.pick(taken);
   const { id, tenant } = body;
-  const store = world.store(schemaOf(name, tenant));
-  const inbox = release.product.core.createInbox({
-    store,
-    consumer,
-    logger: world.loggerOf("the application"),
-  });
+  // The service's own route has a format, which refuses another producer.
+  const route = declare(world, consumer, {
+    schema: schemaOf(name, tenant),
+    routes: { [routeName("orders")]: { handler: () => undefined, ...historyOf(world.setup) } },
+  }).route(routeName("orders"));
   const client = await database.pool.connect();
   try {
     await client.query("begin");
@@ -25,7 +33,7 @@ export async function namesake(world: World, random: Random): Promise<string | u
       { producer: "market", tenant },
       { producer, tenant: "z" },
     ]) {
-      const { outcome } = await inbox.processInTransaction(
+      const { outcome } = await route.processInTransaction(
         client,
         { ...other, id, payload: text },
         () => undefined,
@@ -44,7 +52,7 @@ export async function requestMany(
   destination: DestinationName,
   count: number,
 ): Promise<EffectBody[]> {
-  const { database, journal, name, release, setup } = world;
+  const { database, journal, name, setup } = world;
   const [tenant = ""] = setup.tenants;
   const by = `billing${journal.requested.length}`;
   const effects = Array.from({ length: count }, (_, n) => ({
@@ -54,10 +62,7 @@ export async function requestMany(
     of: `${by}/${n}`,
     by,
   }));
-  const outbox = release.product.core.createOutbox({
-    store: world.store(schemaOf(name, tenant)),
-    producer: by,
-  });
+  const { outbox } = declare(world, by, { schema: schemaOf(name, tenant) });
   const client = await database.pool.connect();
   try {
     await client.query("begin");
@@ -72,7 +77,7 @@ export async function requestMany(
 
 /** Requests an effect, and names it after an order, as the consumer does. */
 export async function request(world: World, random: Random): Promise<string | undefined> {
-  const { database, journal, name, release } = world;
+  const { database, journal, name } = world;
   const booked = new Set((await database.bookings()).filter(({ by }) => by === consumer).map(({ id }) => id));
   const unused = journal
     .originals()
@@ -89,10 +94,7 @@ export async function request(world: World, random: Random): Promise<string | un
     of: id,
     by: "web",
   };
-  const outbox = release.product.core.createOutbox({
-    store: world.store(schemaOf(name, tenant)),
-    producer: "web",
-  });
+  const { outbox } = declare(world, "web", { schema: schemaOf(name, tenant) });
   const client = await database.pool.connect();
   try {
     await client.query("begin");

@@ -4,17 +4,16 @@ import { sendAlike, sendSound } from "./producer.ts";
 import { settle } from "./settle.ts";
 import type { World } from "./world.ts";
 
-/** Five failed messages in a row count as an outage: for a declared route, and in a process that has applied nothing yet. */
+/** Five failed messages in a row count as an outage. */
 const few = 4;
 
 /** How many messages of the queue `orders` have failed in a running process, and count towards the five. */
-async function earlierFailures({ database, fleet, journal, setup }: World): Promise<number> {
+async function earlierFailures({ database, fleet, journal }: World): Promise<number> {
   const bookings = await database.bookings();
   const counts = fleet.members.map(({ start }) => {
     const isOwn = ({ process, way }: { process: number; way: string }): boolean =>
       process === start.process && way === "orders";
     const appliedAt = Math.max(...bookings.filter(isOwn).map(({ at }) => at));
-    if (appliedAt > -Infinity && !setup.declared) return 0;
     return new Set(journal.failures.filter((one) => isOwn(one) && one.at > appliedAt).map(({ id }) => id))
       .size;
   });

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Random } from "../../../../examples/demo/random.ts";
 import { lineOf, owedEffects, type Owed } from "../check/effects.ts";
 import { destinationNames, schemaOf } from "../protocol.ts";
-import { isSince } from "../release-names.ts";
+import { declare } from "./declare.ts";
 import { effectName } from "./journal.ts";
 import { sendBurst } from "./producer.ts";
 import type { World } from "./world.ts";
@@ -12,7 +12,6 @@ import type { World } from "./world.ts";
  * It also does so beside relays of the old release.
  */
 export async function cancel(world: World, random: Random): Promise<string | undefined> {
-  if (!isSince(world.release.name, "bdd1d3b9")) return undefined;
   const { destinations, journal } = world;
   const first = await cancelSome(world, random, (owed) => owed.some(isOpen));
   if (world.paused || world.broken) return first;
@@ -43,19 +42,11 @@ async function cancelSome(
   const open = owed.filter(isOpen);
   const chosen = [...open.filter(() => random.chance(0.6)), ...owed.filter(() => random.chance(0.1))];
   for (const [at, one] of chosen.slice(0, 30).entries())
-    await (at % 4 === 1 && world.release.name === "src"
-      ? cancelByFilter(world, one)
-      : change(world, one, random));
+    await (at % 4 === 1 ? cancelByFilter(world, one) : change(world, one, random));
   return chosen.length === 0 ? undefined : `${sent}; ${Math.min(chosen.length, 30)} effects`;
 }
 
 const isOpen = ({ outcome }: Owed): boolean => outcome === "waiting" || outcome === "quarantined";
-
-/** Whether a tenant's schema lacks the function that records a cancellation after the expiry. */
-async function hasOlderSchema({ database, name }: World, tenant: string): Promise<boolean> {
-  const lacks = "select where to_regproc($1) is null";
-  return (await database.pool.query(lacks, [`${schemaOf(name, tenant)}.cancel_expired`])).rows.length > 0;
-}
 
 /** An operator's filter. It fits one effect, so that the counts tell the answer for that effect. */
 async function cancelByFilter(world: World, { effect, key, name }: Owed): Promise<void> {
@@ -73,18 +64,16 @@ async function cancelByFilter(world: World, { effect, key, name }: Owed): Promis
   );
   journal.note(`cancel ${effectName(effect)} by a filter: ${answer ?? "no match"}`, effect.of);
   if (answer === undefined) return;
-  journal.changes.push({ effect, kind: "cancel", answer, isBefore0110: await hasOlderSchema(world, tenant) });
+  journal.changes.push({ effect, kind: "cancel", answer });
   journal.record({ kind: "removal", subject: effectName(effect), line: lineOf(effect, key) });
 }
 
 async function change(world: World, { effect, key, name }: Owed, random: Random): Promise<void> {
-  const { database, journal, release } = world;
+  const { database, journal } = world;
   const { producer, ...target } = name!;
-  const store = world.store(schemaOf(world.name, target.tenant ?? ""));
-  const outbox = release.product.core.createOutbox({ store, producer });
+  const { outbox } = declare(world, producer, { schema: schemaOf(world.name, target.tenant ?? "") });
   const [replaces, commits] = [random.chance(0.4), random.chance(0.8)];
   const { delayMs, lifetimeMs } = effect;
-  const isBefore0110 = await hasOlderSchema(world, target.tenant ?? "");
   const client = await database.pool.connect();
   try {
     await client.query("begin");
@@ -103,7 +92,7 @@ async function change(world: World, { effect, key, name }: Owed, random: Random)
       effect.of,
     );
     if (!commits) return;
-    journal.changes.push({ effect, kind: replaces ? "replace" : "cancel", answer, isBefore0110 });
+    journal.changes.push({ effect, kind: replaces ? "replace" : "cancel", answer });
     journal.record({
       kind: answer === "replaced" ? "retry" : "removal",
       subject: label,

@@ -17,7 +17,7 @@ export async function sendIgnoredCopies(world: World, random: Random): Promise<s
   await world.ready();
   let answered = 0;
   async function sendCopy({ body }: Sent): Promise<void> {
-    const unwanted = setup.declared && random.chance(0.5) ? { shape: "next" } : { type: "viewed" };
+    const unwanted = random.chance(0.5) ? { shape: "next" } : { type: "viewed" };
     const text = JSON.stringify({ ...body, ...unwanted });
     const way = random.pick(waysOfIgnoredCopies(setup));
     if (isSuccess(await post(random.pick(fleet.members), `/${way}`, text, headersOf(body.id, text))))

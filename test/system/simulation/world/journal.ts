@@ -17,7 +17,7 @@ export interface Sent {
   wasTurnedAway?: boolean;
   /** Whether its sender has given up, until someone sends it again. */
   isAbandoned?: boolean;
-  /** The failures that a sender which gives up got from a release that keeps every webhook. */
+  /** The failures that a sender which gives up got. */
   refusals?: readonly Refusal[];
   /** Whether its sender has given up for good, after a route has verified it. */
   isLeftToUs?: boolean;
@@ -79,7 +79,6 @@ export interface Event {
     | "days"
     | "forget"
     | "hurry"
-    | "old release"
     | "unreadable"
     | "quarantined"
     | "late"
@@ -132,8 +131,6 @@ export class Journal {
     effect: EffectBody;
     kind: "cancel" | "replace";
     answer: ReplaceAnswer;
-    /** Whether the schema had not been migrated to 0.11.0 yet. */
-    isBefore0110?: boolean;
   }[] = [];
   /** When relays began their calls, if the destinations are functions. */
   readonly begun: { destination: string; tenant: string; process: number; at: number }[] = [];
@@ -162,7 +159,7 @@ export class Journal {
   readonly exhausted = new Set<string>();
   /** The messages that went to quarantine while the operator gave up on what had failed. */
   readonly givenUpOn = new Set<string>();
-  /** The processes of the release before the upgrade. Its faults are not judged. */
+  /** The processes of the release before the upgrade. */
   readonly oldProcesses = new Set<number>();
   readonly violations: Violation[] = [];
   readonly lines: Line[] = [];

@@ -3,7 +3,7 @@ import type { Random } from "../../../../examples/demo/random.ts";
 import { checkQuarantined, checkRefused, noteLate } from "../check/decisions.ts";
 import { lineOf } from "../check/effects.ts";
 import { cameSecond } from "../check/excuses.ts";
-import { consumer, isOurs, now, type Body, type EffectBody } from "../protocol.ts";
+import { consumer, isOurs, now, routeName, type Body, type EffectBody } from "../protocol.ts";
 import { effectName, type Sent } from "./journal.ts";
 import type { World } from "./world.ts";
 
@@ -46,7 +46,7 @@ function checkRoute({ journal }: World, { route, messageId }: QuarantineRow): vo
   if (route === undefined || messageId === undefined) return;
   const ways = [...journal.sent.values()]
     .filter(({ body }) => body.id === messageId)
-    .map(({ way }) => `by-${way}`);
+    .map(({ way }) => routeName(way));
   // A repair may have given it an id that was never sent.
   if (ways.length > 0)
     journal.expect(

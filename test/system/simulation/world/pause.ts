@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Random } from "../../../../examples/demo/random.ts";
 import { missedPause } from "../check/excuses.ts";
-import { consumer, destinationNames, now, pauseReachMs } from "../protocol.ts";
+import { consumer, destinationNames, now, pauseReachMs, routeName } from "../protocol.ts";
 import { decider } from "./operator.ts";
 import { sendBurst, sendSound } from "./producer.ts";
 import { settle } from "./settle.ts";
@@ -32,13 +32,13 @@ export async function setPause(world: World, paused: boolean): Promise<string | 
  */
 export async function pauseParts(world: World, random: Random): Promise<string | undefined> {
   const { database, journal, setup } = world;
-  if (!world.upgraded || world.paused || world.broken || !("pausedParts" in world.admin())) return undefined;
+  if (!world.upgraded || world.paused || world.broken) return undefined;
   await settle(world);
   await world.ready();
   // What a scheduled call says about the next one is checked for the accepted messages.
   const way = random.pick(setup.ways.filter((one) => !(setup.scheduled && one === "accept")));
   const destination = random.pick(destinationNames);
-  const parts = [{ consumer, route: `by-${way}` }, { destination }];
+  const parts = [{ consumer, route: routeName(way) }, { destination }];
   const sendByEachWay = async (): Promise<void> => {
     for (const way of setup.ways)
       await sendBurst(world, random, { count: 12, way, keys: "many", faults: false, viewed: 0, odd: 0 });

@@ -2,7 +2,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { seededRandom, type Random } from "../../../../examples/demo/random.ts";
 import { weighted } from "../chance.ts";
 import { cardNumber, dayMs, destinationNames, now, type Body, type Nature, type Wish } from "../protocol.ts";
-import { isSince } from "../release-names.ts";
 import type { EarlyBody } from "../service/registry.ts";
 import { isCall, type Setup, type Way } from "../setup.ts";
 import type { Sent } from "./journal.ts";
@@ -232,11 +231,11 @@ function oddOnes(world: World, random: Random, burst: Burst, taken: readonly Sen
   return found;
 }
 
-/** A message that is malformed at first. An archive would lack it, and its copies may be older than the ids. */
+/** A message that is malformed at first. Its copies may be older than the ids. */
 function aheadOfSchema(world: World, { way }: Burst): Sent[] {
-  const { setup, release, queues, journal } = world;
-  const isRead = world.upgraded && isSince(release.name, "bdd1d3b9") && queues[way] !== undefined;
-  if (!isRead || setup.forgets || (setup.archive && way === "orders")) return [];
+  const { setup, queues, journal } = world;
+  const isRead = world.upgraded && queues[way] !== undefined;
+  if (!isRead || setup.forgets) return [];
   const usual = newBody(world, seededRandom(journal.sent.size), sound(way));
   const body: EarlyBody = { ...usual, schemaAt: now() + 1_500 };
   return [record(world, way, "original", body)];

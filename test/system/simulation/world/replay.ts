@@ -1,17 +1,18 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { ReplayOptions, ReplayPolicy, ReplaySource } from "transactional-inbox/replay";
+import type { Consumer } from "transactional-inbox";
+import type { ReplayPolicy, RouteReplayOptions } from "transactional-inbox/replay";
 import type { Random } from "../../../../examples/demo/random.ts";
 import { checkReplay } from "../check/decisions.ts";
 import { lateInReplay, outlived } from "../check/excuses.ts";
-import { consumer } from "../protocol.ts";
-import { aroundOf, formatOf, handlerOf } from "../service/application.ts";
-import type { Sent } from "./journal.ts";
+import { consumer, routeName } from "../protocol.ts";
+import { aroundOf, formatOf, handlerOf, historyOf } from "../service/application.ts";
+import { declare } from "./declare.ts";
 import { decide, decider, repairOf } from "./operator.ts";
 import { sendBurst } from "./producer.ts";
 import { outliveRetention } from "./retention.ts";
 import { settle } from "./settle.ts";
-import { operatorPatience, type World } from "./world.ts";
+import type { World } from "./world.ts";
 
 /** A replay that has run. */
 export interface Replay {
@@ -41,7 +42,7 @@ export async function replayHistory(world: World, random: Random): Promise<strin
   };
   const replay = { policy: policies[kind], by, consumer: kind === "projection" ? `${title}@1` : title };
   world.replays.push(replay);
-  return runReplay(world, random, replay);
+  return runReplay(world, replay);
 }
 
 /** Starts an earlier replay again: at once, or after it has been live for longer than its retention. */
@@ -49,38 +50,54 @@ export async function replayAgain(world: World, random: Random): Promise<string 
   if (world.replays.length === 0 && (await replayHistory(world, random)) === undefined) return undefined;
   const live = world.replays.filter(({ policy }) => policy.kind !== "compensate");
   const replay = random.pick(live.length > 0 ? live : world.replays);
-  if (replay.policy.kind === "compensate" || random.chance(0.3)) return runReplay(world, random, replay);
+  if (replay.policy.kind === "compensate" || random.chance(0.3)) return runReplay(world, replay);
   world.journal.record({ kind: "outlived", subject: replay.by });
   const deleted = await outliveRetention(world, replay.consumer);
-  return `${deleted} of its ids deleted, then ${await runReplay(world, random, replay)}`;
+  return `${deleted} of its ids deleted, then ${await runReplay(world, replay)}`;
 }
 
 /** Runs a replay, and checks what it booked. */
-async function runReplay(world: World, random: Random, replay: Replay): Promise<string> {
+async function runReplay(world: World, replay: Replay): Promise<string> {
   const { setup, name, journal, database, release } = world;
   const { product } = release;
   const { by, policy } = replay;
-  const fromArchive = setup.archive && random.chance(0.7);
-  const { source, messages } = await (fromArchive ? archiveOf(world) : fileOf(world, by));
+  const messages = journal.originals();
+  const from = join(world.stage.directory, `${name}-${by}.ndjson`);
+  await writeFile(from, messages.map(({ text }) => `${text}\n`).join(""));
   const before = await database.bookings();
-  const store = world.store();
-  const outboxOf = (): ReturnType<typeof product.core.createOutbox> =>
-    product.core.createOutbox({ store, producer: consumer });
   const handler = handlerOf(
-    { product, setup, name, by, process: 0, outboxOf, meet: () => undefined },
+    { product, setup, name, by, process: 0, outbox: () => original.outbox, meet: () => undefined },
     "replay",
   );
-  const inbox = { logger: world.loggerOf("the replay"), ...operatorPatience, ...aroundOf(setup) };
-  const options = { store, source, policy, handler, inbox, ...decider };
+  const route = routeName("orders");
+  const original: Consumer = declare(world, consumer, {
+    ...aroundOf(setup),
+    routes: {
+      [route]: {
+        format: formatOf(product, setup),
+        handler,
+        transactions: setup.transactions,
+        ...historyOf(setup),
+      },
+    },
+  });
+  const options: RouteReplayOptions = {
+    consumer: original,
+    route,
+    source: (given) => product.replay.replayFile({ ...given, from }),
+    policy,
+    handler,
+    ...decider,
+  };
   const counts = [await replayOnce(world, replay, options)];
   while (await repairAgain(world, replay)) counts.push(await replayOnce(world, replay, options));
 
   checkReplay(journal, { by, kind: policy.kind, messages, before, after: await database.bookings() });
-  return `${by}, from ${fromArchive ? "the archive" : "a file"}: ${counts.join(", then ")}`;
+  return `${by}: ${counts.join(", then ")}`;
 }
 
 /** Resolves with its counts. */
-async function replayOnce(world: World, { by }: Replay, options: ReplayOptions): Promise<string> {
+async function replayOnce(world: World, { by }: Replay, options: RouteReplayOptions): Promise<string> {
   const running = world.release.product.replay.replay(options);
   let ended: unknown;
   running.finished.then(
@@ -120,30 +137,4 @@ async function repairAgain(world: World, { by, consumer: name }: Replay): Promis
     await world.admin().repair(id, repairOf(body), decider);
   }
   return entries.some(({ code }) => code !== "late" && code !== "payload-conflict");
-}
-
-interface History {
-  readonly source: ReplaySource;
-  readonly messages: readonly Sent[];
-}
-
-async function fileOf({ journal, release, setup, stage, name }: World, title: string): Promise<History> {
-  const messages = journal.originals();
-  const from = join(stage.directory, `${name}-${title}.ndjson`);
-  await writeFile(from, messages.map(({ text }) => `${text}\n`).join(""));
-  return {
-    messages,
-    source: release.product.replay.replayFile({ from, identity: formatOf(release.product, setup) }),
-  };
-}
-
-async function archiveOf(world: World): Promise<History> {
-  const stored = await world.admin().listWaiting({ consumer: "archive", limit: 1_000 });
-  const messages = world.journal
-    .originals()
-    .filter(({ body }) => stored.some(({ messageId }) => messageId === body.id));
-  return {
-    messages,
-    source: world.release.product.replay.replayStored({ store: world.store(), consumer: "archive" }),
-  };
 }

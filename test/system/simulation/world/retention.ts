@@ -4,7 +4,9 @@ import type { Random } from "../../../../examples/demo/random.ts";
 import { owedEffects } from "../check/effects.ts";
 import { endedRetention, forgotten } from "../check/excuses.ts";
 import { groupBy } from "../check/group-by.ts";
-import { consumer, dayMs, producer, schemaOf, timing } from "../protocol.ts";
+import { consumer, dayMs, producer, routeName, schemaOf, timing } from "../protocol.ts";
+import { runCommand } from "./commands.ts";
+import { declare } from "./declare.ts";
 import { effectName, type Sent } from "./journal.ts";
 import { decider } from "./operator.ts";
 import { redrive, sendAlike } from "./producer.ts";
@@ -65,8 +67,13 @@ export async function rotate(world: World, random: Random): Promise<string | und
 }
 
 async function deleteOldIds(world: World, store: Store): Promise<number> {
-  const { release, journal } = world;
-  const { identities } = await release.product.retention.createCleanup({ store }).once();
+  const { journal } = world;
+  const printed = await runCommand(world, ["retention", "clean", "--json"], store.schema);
+  const cleaned = printed
+    .split("\n")
+    .filter(Boolean)
+    .map((line) => JSON.parse(line) as { readonly task: string; readonly deleted: number });
+  const identities = cleaned.find(({ task }) => task === "messages")?.deleted ?? 0;
   if (endedRetention(journal).length === 0)
     journal.expect(keptPromise, identities === 0, `${identities} were deleted`);
   else if (identities > 0 && world.setup.protect === "ids") await checkOldestIds(world);
@@ -129,10 +136,11 @@ export async function passDays(world: World, random: Random): Promise<string | u
 /** Uses the name of a replay as a live consumer, for a second that stands for its retention, and deletes its old ids. */
 export async function outliveRetention(world: World, name: string): Promise<number> {
   const store = world.store();
+  const route = declare(world, name, {
+    routes: { [routeName("orders")]: { handler: () => undefined } },
+  }).route(routeName("orders"));
   const use = (): Promise<unknown> =>
-    world.release.product.core
-      .createInbox({ store, consumer: name, logger: world.loggerOf(name) })
-      .process({ producer, id: `live${++world.processes}`, payload: "{}" }, () => undefined);
+    route.process({ producer, id: `live${++world.processes}`, payload: "{}" });
   await use();
   await sleep(2_500);
   await use();

@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { copyInHand, isLeftToSender, unanswered } from "../check/excuses.ts";
 import { now } from "../protocol.ts";
-import { isSince } from "../release-names.ts";
 import { headersOf } from "../service/webhook.ts";
 import { isSuccess, post, type Answer, type Member } from "./fleet.ts";
 import type { Sent } from "./journal.ts";
@@ -13,12 +12,10 @@ export async function transmitAll(world: World, messages: readonly Sent[]): Prom
   const { broker, queues } = world;
   const published: Promise<unknown>[] = [];
   for (const [index, message] of messages.entries()) {
-    const { way, text, role, body, isLeftToUs } = message;
+    const { way, text, body, isLeftToUs } = message;
     if (isLeftToUs) continue;
     if (way in queues) published.push(broker.publish(queues[way]!, text, body.key));
     else void callUntilTaken(world, message, index);
-    if (way === "orders" && role === "original" && world.setup.archive)
-      published.push(broker.publish(queues["archive"]!, text, body.key));
   }
   await Promise.all(published);
 }
@@ -80,16 +77,15 @@ async function callUntilTaken(world: World, message: Sent, turn: number): Promis
   }
 }
 
-/** Makes a request of a sender that gives up, and notes if it is refused. Releases before 0.7.0 leave such a webhook to its sender. */
+/** Makes a request of a sender that gives up, and notes if it is refused. */
 async function tryOfFew(world: World, member: Member, message: Sent, from: number): Promise<Answer> {
-  const { journal, plan } = world;
+  const { journal } = world;
   const { process } = member.start;
   const event = journal.record({ kind: "request", subject: message.body.id, to: Infinity });
   const answer = await request(member, message);
   const { status } = answer;
   journal.note(`the sender of ${message.body.id} gets: ${status}`, message.body.id);
-  const keepsAll = isSince(journal.oldProcesses.has(process) ? plan.setup.from! : plan.release, "e3030e72");
-  const isRefused = keepsAll && status !== "timeout" && status !== 0 && !isSuccess(answer);
+  const isRefused = status !== "timeout" && status !== 0 && !isSuccess(answer);
   event.to = isRefused ? -Infinity : now();
   if (isRefused) message.refusals = [...(message.refusals ?? []), { process, status, from, to: now() }];
   return answer;

@@ -5,12 +5,10 @@ import { missingEffect, missingMessage } from "../check/liveness.ts";
 import { falseAlarm, unreported, type Reports } from "../check/reports.ts";
 import { openMessages, viewOf, type View } from "../check/view.ts";
 import { cardNumber, consumer, destinationNames, now } from "../protocol.ts";
-import { isSince } from "../release-names.ts";
 import { post } from "./fleet.ts";
 import { checkGivenUp, retryCopies } from "./giving-up.ts";
 import { keptRows } from "./kept-rows.ts";
 import { sendSound } from "./producer.ts";
-import { scheduleRelay } from "./relay-job.ts";
 import { redeliverAbandoned } from "./senders.ts";
 import type { Missing, World } from "./world.ts";
 
@@ -42,10 +40,7 @@ export async function settle(world: World): Promise<void> {
     if (missing !== undefined) await showHandlerWorks(view);
     return missing;
   });
-  await world.eventually("healthy destinations go on", async () => {
-    await scheduleRelay(world);
-    return missingEffect(await viewOf(world));
-  });
+  await world.eventually("healthy destinations go on", async () => missingEffect(await viewOf(world)));
   await world.eventually("what is stuck is reported", async () => {
     const view = await viewOf(world);
     if (unreported(view, { findings: [], stuck: [] }) === undefined) return undefined;
@@ -103,9 +98,7 @@ async function reportsOf(world: World, afterMs: number, withDoctor: boolean): Pr
   const { schemas } = world.database;
   const { doctor } = world.release.product.core;
   const findings = withDoctor ? await Promise.all(schemas.map((one) => doctor(world.store(one)))) : [];
-  // An older release cannot say what is stuck.
-  const admins = isSince(world.release.name, "80943bf5") ? schemas.map((schema) => world.admin(schema)) : [];
-  const stuck = await Promise.all(admins.map((admin) => admin.stuck({ afterMs })));
+  const stuck = await Promise.all(schemas.map((schema) => world.admin(schema).stuck({ afterMs })));
   return {
     findings: findings.flat().filter(({ code }) => !isOurClock(code, world.clock)),
     stuck: stuck.flat(),

@@ -16,6 +16,7 @@ import { lockSchema } from "./lock-schema.ts";
 import { decide, decideMany, decider, openEntries } from "./operator.ts";
 import { cancel } from "./cancel.ts";
 import { longOutage, longRetryAfter, repairArrived } from "./outages.ts";
+import { sendInOwnTransactions } from "./own-transactions.ts";
 import { pauseParts, pauseWithBusyPool, setPause } from "./pause.ts";
 import { sendPremature } from "./premature.ts";
 import { redrive, sendBacklog, sendBurst } from "./producer.ts";
@@ -25,7 +26,7 @@ import { resend } from "./resend.ts";
 import { cleanUp, forget, passDays, rotate } from "./retention.ts";
 import { transmitAll } from "./senders.ts";
 import { settle } from "./settle.ts";
-import { deploy, migrate, move, moveBack } from "./upgrade.ts";
+import { migrate, move, moveBack } from "./upgrade.ts";
 import type { World } from "./world.ts";
 
 /** Resolves with what it did, or with `undefined` if it cannot be done now. */
@@ -77,6 +78,7 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   resend,
   explain,
   namesake,
+  "own-transactions": sendInOwnTransactions,
   "ignored-copies": sendIgnoredCopies,
   "rename-consumer": renameConsumer,
   replay: replayHistory,
@@ -85,7 +87,6 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   cancel,
   rename,
   migrate,
-  deploy,
   move,
   "move-back": moveBack,
   backlog: sendBacklog,
@@ -234,14 +235,6 @@ async function rename(world: World): Promise<string | undefined> {
           ({ code }: InboxError) => (code === "source-unknown" ? undefined : { detail: code }),
         ),
     );
-  }
-  // A run takes what a replaced queue has left only if it is the only handler, and never reads its malformed deliveries again.
-  const isMalformed = (await openEntries(world)).some(({ row }) => row.code === "malformed");
-  // A route keeps its name, and needs none of this.
-  if (!world.setup.declared && (world.setup.ways.length > 1 || world.retired.length > 0 || isMalformed)) {
-    // A worker with the old name would keep the source from being retired, so it starts only now.
-    world.retired.push(old);
-    for (const replica of world.fleet.members.keys()) await world.restart(replica);
   }
   return `${old} is retired`;
 }

@@ -1,7 +1,6 @@
 import type { Random } from "../../../../examples/demo/random.ts";
 import { consumer } from "../protocol.ts";
 import type { Release } from "../release.ts";
-import { setPause } from "./pause.ts";
 import { sendAlike, sendBacklog, sendBurst } from "./producer.ts";
 import { waitingRows } from "./settle.ts";
 import type { World } from "./world.ts";
@@ -34,8 +33,6 @@ export async function move(world: World, random: Random): Promise<string | undef
 /** Goes back to the old release in the same way. The schemas stay as they are. */
 export async function moveBack(world: World, random: Random): Promise<string | undefined> {
   if (world.setup.from === undefined) return undefined;
-  // A new process of 0.4.0 can miss a pause.
-  await setPause(world, false);
   return replaceAll(world, random, await world.stage.release(world.setup.from));
 }
 

@@ -3,10 +3,9 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Admin, Logger, Store } from "transactional-inbox";
 import { seededRandom } from "../../../../examples/demo/random.ts";
-import { endedWait, failedStart, forgottenWait, oldProcess } from "../check/excuses.ts";
+import { endedWait, failedStart, forgottenWait } from "../check/excuses.ts";
 import type { Plan } from "../history.ts";
 import { cardNumber, now, type Report, type Start } from "../protocol.ts";
-import { isSince } from "../release-names.ts";
 import type { Release } from "../release.ts";
 import { encryptionOf } from "../service/application.ts";
 import { isKafka, type Setup } from "../setup.ts";
@@ -16,8 +15,7 @@ import { Clock } from "./clock.ts";
 import { Database } from "./database.ts";
 import { Destinations } from "./destinations.ts";
 import { Fleet, type Member } from "./fleet.ts";
-import { Journal, type Event } from "./journal.ts";
-import type { RelayJob } from "./relay-job.ts";
+import { Journal } from "./journal.ts";
 import type { Replay } from "./replay.ts";
 
 /** This process serves several histories, so it may take long to get to a connection. */
@@ -43,9 +41,8 @@ export class World {
   readonly clock: Clock;
   readonly destinations: Destinations;
   readonly fleet: Fleet;
-  /** The queue of each way that has one, and that of the archive. */
+  /** The queue of each way that has one. */
   readonly queues: Record<string, string> = {};
-  readonly retired: string[] = [];
   /** The names of the sources, as the last process reported them. */
   sources: Readonly<Record<string, string>> = {};
   /** The release that the operator uses: the one that has migrated the schemas. */
@@ -59,7 +56,6 @@ export class World {
   readonly replays: Replay[] = [];
   /** What the processes have logged. */
   readonly logs: string[] = [];
-  job: RelayJob | undefined;
   closed = false;
   processes = 0;
   readonly plan: Plan;
@@ -69,7 +65,6 @@ export class World {
   /** When a process was told to leave a destination alone. */
   readonly #waits = new Map<string, { readonly from: number; readonly to: number }>();
   #destinationUrl = "";
-  #oldRelease: Event | undefined;
 
   constructor(plan: Plan, stage: Stage) {
     this.plan = plan;
@@ -94,13 +89,9 @@ export class World {
     this.broker = await this.stage.broker(setup.broker);
     this.#destinationUrl = await this.destinations.listen();
     if (setup.days && this.stage.server !== undefined) await this.clock.install();
-    // Since 0.4.0, releases keep the promises, and need no excuse.
-    if (setup.from !== undefined && !isSince(setup.from, "bdd1d3b9"))
-      this.#oldRelease = this.journal.record({ kind: "old release", to: Infinity });
     await this.database.create(this.release.product);
     const queued = setup.ways.filter((way) => way === "orders" || way === "refunds");
-    for (const way of setup.archive ? [...queued, "archive"] : queued)
-      this.queues[way] = await this.createQueue();
+    for (const way of queued) this.queues[way] = await this.createQueue();
   }
 
   async createQueue(): Promise<string> {
@@ -186,7 +177,6 @@ export class World {
   async halt(): Promise<void> {
     this.closed = true;
     await this.fleet.close();
-    await this.job?.stop();
   }
 
   async close(): Promise<void> {
@@ -213,36 +203,22 @@ export class World {
     journal.note(
       `process ${process} ended${signal ? ` by ${signal}` : ""}${failure ? `: ${failure.slice(-700)}` : ""}`,
     );
-    const isOld = journal.oldProcesses.has(process);
-    if (isOld && this.#oldRelease && this.deployed.every(({ name }) => name === this.plan.release))
-      this.#oldRelease.to = now();
     if (failure === undefined) return;
-    if (oldProcess(journal, process).length + failedStart(journal, member, failure).length === 0)
+    if (failedStart(journal, member, failure).length === 0)
       journal.violate("a process ends only when it is told to", `process ${process}`);
   }
 
   #nextStart(replica: number): Start {
-    const { name, stage, queues, retired, broken } = this;
+    const { name, stage, queues, broken } = this;
     const release = this.deployed[replica]!;
     const process = ++this.processes;
     const isOld = release.name !== this.plan.release;
-    const isSince050 = isSince(release.name, "02e4e385");
     if (isOld) this.journal.oldProcesses.add(process);
     this.journal.note(`process ${process} starts with ${release.name}`);
     return {
       ...this.addresses(),
-      setup: {
-        ...this.setup,
-        // Beside a careless neighbour, 4b8679f applies copies again, as docs/operations/upgrading.md says.
-        neighbour: this.setup.neighbour && release.name !== "4b8679f",
-        declared: this.setup.declared && isSince050,
-        history: this.setup.history && isSince(release.name, "e3030e72"),
-        // A new relay of 0.4.0 knows nothing of what the last one has learned.
-        newInstances: this.setup.newInstances && isSince050,
-      },
       process,
       queues,
-      retired,
       broken,
       program: release.program,
       socket: join(stage.directory, `${name}-${process}`),
@@ -295,7 +271,7 @@ export class World {
       case "called": {
         journal.begun.push({ ...report, process });
         const { from = 0, to = 0 } = this.#waits.get(`${process} ${report.destination}`) ?? {};
-        if (to > 0 && from < report.at && oldProcess(journal, process).length === 0)
+        if (to > 0 && from < report.at)
           journal.expect(
             "a relay waits as long as it is asked to",
             report.at >= to - 10 ||
