@@ -93,11 +93,6 @@ export class Task {
   get isRolledBack(): boolean {
     return this.#state === "rolling-back" || this.#state === "rolled-back";
   }
-
-  /** A consumer of 0.11.0 reports a rollback in this way, if the joined client comes from this copy. */
-  set isRolledBack(_: true) {
-    this.on("undo");
-  }
 }
 
 /** Returns the task that the current call belongs to. Its handler may have ended. */

@@ -94,7 +94,7 @@ export interface OrmKind<Orm = object, Db = object> {
   readonly name: string;
   /** Whether its queries are only sent when someone awaits or executes them. */
   readonly lazy?: boolean;
-  /** Whether this object opens transactions. It is what `createInbox({ orm })` takes. */
+  /** Whether this object opens transactions. It is what a consumer's `orm` returns. */
   isOrm(given: object): boolean;
   /** Whether this object is one transaction, open or not. */
   isTransaction(given: object): boolean;

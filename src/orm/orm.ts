@@ -23,7 +23,7 @@ export const kindOf = (given: unknown, among = kinds): OrmKind | undefined =>
     ? among.find((kind) => kind.isOrm(given) || kind.isTransaction(given))
     : undefined;
 
-/** The ORM that was given to `createInbox`. */
+/** The consumer's ORM. */
 export interface Orm extends Pick<
   OrmKind,
   "name" | "connectionOf" | "sharesPool" | "isNested" | "untroubled"
