@@ -116,7 +116,10 @@ test("the start refuses what the import could not see, and ends the pool", async
       /a name of the route b/,
     ],
     [
-      withRoute({ format, source: () => rabbitmq({ ...queue, producer: "other" }) }),
+      withRoute({
+        format,
+        source: () => rabbitmq({ ...queue, identity: formats.rabbitmq({ producer: "other" }) }),
+      }),
       /routes.one: The source must have the route's format/,
     ],
     [

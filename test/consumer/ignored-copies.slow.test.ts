@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   byType,
-  createInbox,
   defineConsumer,
   formats,
   quarantine,
@@ -213,8 +212,8 @@ test("a wrapper that works for an ignored type keeps the id, and one that only p
   assert.deepEqual(await bookings(), ["audit", "paid: prepares"]);
 });
 
-test("an ignored copy leaves the id free with many schemas, with versions, in the caller's transaction, and for the lower-level calls", async (t) => {
-  const { options, closing, bookings, pool, store } = await shop(t, ["a"]);
+test("an ignored copy leaves the id free with many schemas, with versions, and in the caller's transaction", async (t) => {
+  const { options, closing, bookings, pool } = await shop(t, ["a"]);
   const routes = { payments: { handler: pays, ignore: isNewShape }, customers: { handler: wrapped } };
   const protect = versions({ entity: ({ id }) => id, version: () => 1 });
   const consumers = {
@@ -233,10 +232,7 @@ test("an ignored copy leaves the id free with many schemas, with versions, in th
       plain.route("payments").acceptInTransaction(tx, event("joined", shape)),
     );
   await plain.runDue(due);
-
-  const inbox = createInbox({ store, consumer: "older", logger: options.logger });
-  for (const handler of [others, wrapped, pays, pays]) await inbox.process(event("older"), handler);
-  assert.deepEqual(await bookings(), ["paid: schemas", "paid: versions", "paid: joined", "paid: older"]);
+  assert.deepEqual(await bookings(), ["paid: schemas", "paid: versions", "paid: joined"]);
 });
 
 test("a message goes to quarantine if ignore does not say yes or no", async (t) => {

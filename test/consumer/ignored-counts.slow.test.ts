@@ -5,7 +5,7 @@ import { redactFor } from "../../src/cli/output/redact.ts";
 import type { Status } from "../../src/cli/output/status-page.ts";
 import { runProgram } from "../../src/cli/program.ts";
 import { inboxConsole } from "../../src/console.ts";
-import { byType, createInbox, defineConsumer, formats, type MessageHandler } from "../../src/index.ts";
+import { byType, defineConsumer, formats, type MessageHandler } from "../../src/index.ts";
 import { createMessage } from "../../src/message/create-message.ts";
 import { addToTally, recentActivity } from "../../src/store/tally.ts";
 import { logSource, taken, upTo } from "../inbox/claim/log-support.ts";
@@ -99,15 +99,16 @@ test("status and the console show a consumer that ignores everything", async (t)
 });
 
 for (const [kind, { handler }] of Object.entries(kinds).slice(0, -1))
-  test(`an inbox without routes counts the records of a log that ${kind} ignores`, async (t) => {
-    const { options, store, logged } = await shop(t);
+  test(`a route counts the records of a log that ${kind} ignores`, async (t) => {
+    const { options, closing, store, logged } = await shop(t);
     const log = logSource();
-    const run = createInbox({ store, consumer: "shop", logger: options.logger }).run(log.source, handler);
+    const consumer = closing(defineConsumer({ ...options, routes: { orders: { handler } } }));
+    const run = await consumer.route("orders").run(() => log.source);
     await log.deliver(await taken(log.take("log")), upTo(5), { type: (n) => (n === 2 ? "paid" : "PAID") });
     await run.stop();
     const [activity] = await recentActivity(store);
     assert.deepEqual([activity?.applied, activity?.ignored], [5, 4]);
-    assert.deepEqual(warnings(logged), [warning("PAID")]);
+    assert.deepEqual(warnings(logged), [`${warning("PAID")} [route orders]`]);
   });
 
 test("five spellings of a type get one warning each, and do not hide those of another type", async (t) => {

@@ -1,17 +1,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox, defineConsumer, quarantine } from "../../src/index.ts";
+import { defineConsumer, quarantine, type Store } from "../../src/index.ts";
 import { memoryBroker } from "../inbox/many-schemas/support.ts";
 import { keepLog } from "../support/log.ts";
 import { until } from "../support/wait.ts";
 import { books, message, quietly, shop } from "./support.ts";
+import { TestRoute } from "../support/route.ts";
 
 const refuses = () => quarantine("not yet");
 
-test("a service moves over with its waiting messages, quarantine and ids, and back", async (t) => {
+/** Stores its messages under this name, as programs without routes did up to release 0.12.0. */
+const storingAs = (store: Store, name: string) =>
+  new TestRoute({ store, consumer: "shop", route: "earlier", formerNames: [name], logger: keepLog().logger });
+
+test("routes take over the waiting messages, quarantine and ids of their former names, and store under the first", async (t) => {
   const { options, store, admin, logged, booked, retryAll, closing } = await shop(t);
   const broker = memoryBroker("rabbitmq:refunds");
-  const earlier = () => createInbox({ store, consumer: "shop", logger: keepLog().logger });
   const declare = (handlerOf: typeof books) =>
     closing(
       defineConsumer({
@@ -28,11 +32,10 @@ test("a service moves over with its waiting messages, quarantine and ids, and ba
     );
   const inQuarantine = (count: number) => until(async () => (await admin.countQuarantine()) === count);
 
-  const before = earlier();
-  await before.process(message("p0"), books("payments"));
-  await before.accept(message("p1"));
-  await before.process(message("p2"), () => refuses());
-  const run = before.run(broker.source, refuses);
+  await storingAs(store, "process").process(message("p0"), books("payments"));
+  await storingAs(store, "").accept(message("p1"));
+  await storingAs(store, "process").process(message("p2"), refuses);
+  const run = storingAs(store, "rabbitmq:refunds").run(broker.source, refuses);
   broker.send([message("r1")]);
   await until(async () => (await admin.countQuarantine()) >= 2 && broker.left() === 0);
   await run.stop();
@@ -55,9 +58,8 @@ test("a service moves over with its waiting messages, quarantine and ids, and ba
   await inQuarantine(2);
   await broken.close();
 
-  const after = earlier();
-  await using _refunds = after.run(broker.source, books("refunds"));
-  await using _payments = after.work(books("payments"), { sources: [""] });
+  await using _refunds = storingAs(store, "rabbitmq:refunds").run(broker.source, books("refunds"));
+  await using _payments = storingAs(store, "").work(books("payments"));
   await retryAll();
   assert.deepEqual((await booked(6)).sort(), [
     ...["p0", "p1", "p2", "p3"].map((id) => `payments: ${id}`),
@@ -67,9 +69,8 @@ test("a service moves over with its waiting messages, quarantine and ids, and ba
 
 test("a message under a name that no route has waits, and the start says so", async (t) => {
   const { options, store, admin, logged, bookings, closing } = await shop(t);
-  const earlier = createInbox({ store, consumer: "shop", logger: keepLog().logger });
-  await earlier.accept(message("r1"), { source: "rabbitmq:refunds" });
-  await earlier.process(message("x1"), refuses);
+  await storingAs(store, "rabbitmq:refunds").accept(message("r1"));
+  await storingAs(store, "process").process(message("x1"), refuses);
   const consumer = closing(
     defineConsumer({ ...options, routes: { payments: { handler: books("payments") } } }),
   );
@@ -82,34 +83,4 @@ test("a message under a name that no route has waits, and the start says so", as
     (await admin.listWaiting()).map(({ source }) => source),
     ["rabbitmq:refunds"],
   );
-});
-
-test("a worker of the lower level leaves a route's messages alone, also while the route is not running", async (t) => {
-  const { options, store, bookings, closing } = await shop(t);
-  const consumer = closing(
-    defineConsumer({ ...options, routes: { refunds: { handler: books("refunds") } } }),
-  );
-  await (await consumer.start(quietly)).stop();
-  await consumer.route("refunds").accept(message("r1"));
-  const inbox = createInbox({ store, consumer: "shop", logger: keepLog().logger });
-  await inbox.accept(message("p1"));
-  await inbox.work(books("payments"), { untilDrained: true }).finished;
-  assert.deepEqual(await bookings(), ["payments: p1"]);
-});
-
-test("a worker without sources warns once if it stands in for another function, and names its place", async (t) => {
-  const { store, booked } = await shop(t);
-  const { logger, logged } = keepLog();
-  const inbox = createInbox({ store, consumer: "shop", logger });
-  const broker = memoryBroker("refunds");
-  broker.end();
-  await inbox.run(broker.source, books("refunds")).finished;
-  await using _ = inbox.work(books("payments"));
-  for (const [i, id] of ["r1", "r2"].entries()) {
-    await inbox.accept(message(id), { source: "refunds" });
-    await booked(i + 1);
-  }
-  const warnings = logged.filter((line) => line.includes("inbox.work handles"));
-  assert.equal(warnings.length, 1);
-  assert.match(warnings[0]!, /"refunds".*moving\.test\.ts:\d+.*defineConsumer/);
 });

@@ -4,8 +4,7 @@ import { sql as drizzleSql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/postgres-js";
 import pg from "pg";
 import postgresJs from "postgres";
-import { createInbox, defineConsumer, postgres, type MessageHandler } from "../../src/index.ts";
-import { openRouteOf } from "../../src/consumer/route.ts";
+import { defineConsumer, type MessageHandler } from "../../src/index.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { books, message, shop } from "./support.ts";
@@ -52,10 +51,11 @@ for (const kind of ["fixed", "made"] as const)
     })).finally(() => other.end());
     assert.deepEqual(counts, { query: 1, client: 1, read: 0, tx: 0, afterCommit: 0, other: 0, inner: 0 });
 
-    const older = createInbox({ store: postgres(pool), consumer: "older", logger: own.options.logger });
+    const routes = { joined: { handler: books("joined") } };
+    const joined = own.closing(defineConsumer({ ...own.options, pool, routes })).route("joined");
     await inTransaction(pool, async (client) => {
       assert.equal(Object.hasOwn(client, "query"), false, "A client is wrapped only until its release.");
-      await older.processInTransaction(client, message("joined"), () => client.query(write));
+      await joined.processInTransaction(client, message("joined"), () => client.query(write));
     });
     await pool.query(write);
     assert.equal(warningsIn(own.logged).length, 2);
@@ -105,8 +105,7 @@ test("a handler that writes through db on postgres.js gets no warning, and a dry
   for (const [at, consumer] of [withDrizzle, alone].entries()) {
     const route = closing(consumer).route("a");
     assert.equal((await route.process(message(`m${at}`))).outcome, "applied");
-    const { inbox, handler } = await openRouteOf(route);
-    const { statements } = await inbox.dryRun(message("dry"), handler, { values: true });
+    const { statements } = await route.dryRun(message("dry"), { values: true });
     assert.deepEqual(
       statements.map(({ values }) => values),
       Array(at + 1).fill(['"dry"']),

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { test, type TestContext } from "node:test";
-import { httpReceiver } from "../../src/http.ts";
 import { defineConsumer, formats, type RouteDefinition } from "../../src/index.ts";
+import { pubsubPush } from "../../src/brokers/pubsub/push.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { books, shop } from "./support.ts";
 
@@ -62,11 +62,11 @@ test("verify, principal and the handler get one real Request, also through a cop
 
 test("a receiver of the user's gets a Request with its body, even if it copies the properties of ours", async (t) => {
   const bodies: string[] = [];
-  const { post, bookings } = await serve(t, {
+  const { url, bookings } = await serve(t, {
     format,
     webhook: {
       receiver(route) {
-        const ours = httpReceiver({ ...route, tenant: undefined, verify: false } as never);
+        const ours = pubsubPush({ ...route, verify: false });
         const guard = async (request: Request): Promise<Response> => {
           bodies.push(await request.clone().text());
           return request.headers.has("x-key") ? ours(request) : new Response(null, { status: 403 });
@@ -76,9 +76,15 @@ test("a receiver of the user's gets a Request with its body, even if it copies t
     },
     handler: books("bank"),
   });
-  assert.equal((await post("1")).status, 403);
-  assert.equal((await post("2", "", { "x-key": "k" })).status, 204);
-  assert.deepEqual(bodies, ['{"id":"1"}', '{"id":"2"}']);
+  const [first, second] = ["1", "2"].map((id) =>
+    JSON.stringify({
+      subscription: "projects/shop/subscriptions/bank",
+      message: { messageId: id, data: btoa(JSON.stringify({ id })) },
+    }),
+  );
+  assert.equal((await fetch(url, { method: "POST", body: first! })).status, 403);
+  assert.equal((await fetch(url, { method: "POST", body: second!, headers: { "x-key": "k" } })).status, 204);
+  assert.deepEqual(bodies, [first, second]);
   assert.equal((await bookings()).length, 1);
 });
 

@@ -1,15 +1,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test, type TestContext } from "node:test";
-import { httpReceiver } from "../../src/http.ts";
-import {
-  createInbox,
-  defineConsumer,
-  formats,
-  ndjson,
-  PermanentError,
-  type MessageHandler,
-} from "../../src/index.ts";
+import { defineConsumer, formats, ndjson, PermanentError, type MessageHandler } from "../../src/index.ts";
 import { until } from "../support/wait.ts";
 import { quietly, shop } from "./support.ts";
 
@@ -91,20 +83,6 @@ test("a caller cannot send a message as another tenant, unless its principal has
   assert.equal((await route.fetch(post({ id: "p", tenant: "b" }))).status, 204);
   assert.deepEqual(tenants, ["a", "b"]);
   assert.equal(await admin.countQuarantine(), 0);
-});
-
-test("httpReceiver takes the format's tenant in place of the principal's, and warns once", async (t) => {
-  const { options, store, logged } = await shop(t);
-  const tenants: string[] = [];
-  const receiver = httpReceiver({
-    inbox: createInbox({ store, consumer: "shop", logger: options.logger }),
-    identity: withTenants,
-    principal: () => ({ tenant: "a" }),
-    handler: ({ tenant }) => void tenants.push(tenant),
-  });
-  for (const id of ["p", "q"]) assert.equal((await receiver(post({ id, tenant: "b" }))).status, 204);
-  assert.deepEqual(tenants, ["b", "b"]);
-  assert.equal(logged.filter((line) => line.includes("another tenant")).length, 1);
 });
 
 test("a custom format cannot take the caller's tenant away, or name another by its number", async (t) => {

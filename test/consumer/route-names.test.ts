@@ -6,11 +6,12 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import pg from "pg";
 import { inboxConsole } from "../../src/console.ts";
-import { createAdmin, createInbox, defineConsumer, postgres, quarantine } from "../../src/index.ts";
+import { createAdmin, defineConsumer, postgres, quarantine } from "../../src/index.ts";
 import { prometheus } from "../../src/prometheus.ts";
 import { runHere } from "../cli/in-process.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { books, message, quietly, shop } from "./support.ts";
+import { TestRoute } from "../support/route.ts";
 
 // The module must use the same copy of the package as the commands, which are bundled with this test.
 Object.assign(globalThis, { routeNamesLibrary: { defineConsumer } });
@@ -99,9 +100,9 @@ test("with very many waiting messages, the oldest wait of their route is shown a
 });
 
 test("a decision about a route leaves the entries of other routes and consumers alone", async (t) => {
-  const { inbox, admin, store } = await troubled(t);
-  // Its source has the name that the route refunds had before.
-  await createInbox({ store, consumer: "mail" }).process(message("mail-1"), refuse, { source: "returns" });
+  const { inbox, admin, store, pool } = await troubled(t);
+  // Its route has the name that the route refunds had before.
+  await new TestRoute({ store, consumer: "mail", route: "returns" }).process(message("mail-1"), refuse);
   assert.match(
     (await inbox("quarantine", "retry", "--all", "--why", "x")).stderr,
     /2 of the route payments, 1 of the route refunds/,
@@ -120,8 +121,13 @@ test("a decision about a route leaves the entries of other routes and consumers 
   assert.deepEqual((await admin.decisions())[0]!.subject, { route: "refunds" });
   assert.equal((await admin.decideMany("retry", { route: "payments" }, { ...ann, expected: 2 })).done, 2);
   const [left, another] = await admin.listQuarantine();
-  assert.deepEqual([left?.messageId, left?.source, another], ["mail-1", "returns", undefined]);
-  assert.ok(!("route" in left!));
+  assert.deepEqual(
+    [left?.messageId, left?.source, left?.route, another],
+    ["mail-1", "returns", "returns", undefined],
+  );
+  // Release 0.12.0 recorded no route for a program without routes.
+  await pool.query("delete from inbox.declared_route where consumer = 'mail'");
+  assert.ok(!("route" in (await admin.listQuarantine())[0]!));
   assert.doesNotMatch((await inbox("quarantine", "list")).stdout, /route/);
 });
 

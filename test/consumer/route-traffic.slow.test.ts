@@ -20,6 +20,7 @@ import { createLog } from "../../src/observe/log.ts";
 import { github, stripe } from "../../src/senders.ts";
 import { prometheus } from "../../src/prometheus.ts";
 import { tuning } from "../../src/util/tuning.ts";
+import { as4 } from "../../src/edi.ts";
 import { runHere } from "../cli/in-process.ts";
 import { listSource } from "../inbox/waiting/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -136,7 +137,7 @@ test("each kind of refusal counts under its reason, whatever receiver the route 
       handler,
     },
     open: { format, webhook: { verify: fails }, handler },
-    as4: { format: formats.as4(), webhook: { verify: false }, handler },
+    as4: { format: as4(), webhook: { verify: false }, handler },
     pubsub: {
       format,
       webhook: {

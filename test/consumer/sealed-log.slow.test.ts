@@ -3,7 +3,6 @@ import test from "node:test";
 import { readKey } from "../../src/brokers/message-key.ts";
 import {
   again,
-  createInbox,
   defineConsumer,
   formats,
   refused,
@@ -39,7 +38,7 @@ const lines = [
 
 for (const seals of [false, true])
   test(`${seals ? "with" : "without"} payloadKeys, the log has ${seals ? "only the class and the code" : "the text"} of an error`, async (t) => {
-    const { options, closing, logged, pool } = await shop(t);
+    const { options, closing, logged } = await shop(t);
     const destinations = {
       refusing: { deliver: () => refused(bounce()) },
       throwing: { deliver: fail },
@@ -82,6 +81,7 @@ for (const seals of [false, true])
               afterCommit(fail);
             },
           },
+          lines: { handler() {} },
           decoding: {
             webhook: { verify: () => true },
             format: formats.decoded(decode, "cloudevents"),
@@ -95,7 +95,6 @@ for (const seals of [false, true])
     await consumer.start(quietly);
     await consumer.route("orders").process(message("1"));
     await consumer.route("decoding").fetch(new Request("http://localhost/", { method: "POST", body: "x" }));
-    const store = postgres(pool, seals ? { payloadKeys } : {});
     const [{ received }] = formats
       .json({ producer: "shop", idPath: "/id" })
       .read({ body: '{"id":"1"}' }) as unknown as [{ received: never }];
@@ -106,7 +105,7 @@ for (const seals of [false, true])
         void intake.deliver([{ received, redelivered: false }]).then(() => intake.end(bounce())),
       settle: async () => fail(),
     } as Source;
-    createInbox({ store, consumer: "reader", logger: options.logger }).run(failing, () => {});
+    await consumer.route("lines").run(() => failing);
     await until(
       () => lines.filter((line) => !logged.some((one) => line.test(one))),
       (missing) => missing.length === 0,

@@ -3,13 +3,11 @@ import { drizzle, type NodePgDatabase } from "drizzle-orm/node-postgres";
 import pg from "pg";
 import postgresJs from "postgres";
 import {
-  batch,
   byType,
   defineConsumer,
   formats,
   sql,
   type MessageHandler,
-  type OrmHandler,
   type RouteHandler,
 } from "transactional-inbox";
 import { rabbitmq } from "transactional-inbox/rabbitmq";
@@ -22,7 +20,7 @@ const pool = (url: string) => new pg.Pool({ connectionString: url });
 
 declare const resend: () => Promise<{ data: { id: string } | null; error: Error | null }>;
 declare const client: Parameters<typeof rabbitmq>[0]["client"];
-declare const earlier: OrmHandler<NodePgDatabase>;
+declare const needsOrm: RouteHandler<undefined, NodePgDatabase>;
 declare const plain: MessageHandler;
 declare function is<Expected>(value: Expected): void;
 
@@ -74,8 +72,8 @@ const billing = defineConsumer({
             },
           },
           paid: {
-            schema: Payment,
-            async handle({ data }, { db, outbox }) {
+            validate: Payment,
+            async handler({ data }, { db, outbox }) {
               await db.execute(data.account);
               // @ts-expect-error -- there is no such destination
               outbox.send({ destination: "mail", json: { to: "a" } });
@@ -94,9 +92,8 @@ const billing = defineConsumer({
         },
       },
     },
-    madeByBatch: { handler: batch<unknown, unknown>((messages) => messages.length) },
     apart: { validate: Payment, handler: inItsOwnFile },
-    earlier: { handler: earlier },
+    withOrm: { handler: needsOrm },
     plain: { handler: plain },
   },
   destinations: {
@@ -163,7 +160,7 @@ defineConsumer({
   pool,
   routes: {
     // @ts-expect-error -- the handler needs an ORM
-    one: { handler: earlier },
+    one: { handler: needsOrm },
   },
 });
 
@@ -180,7 +177,7 @@ defineConsumer({
   pool: (url) => new pg.Pool({ connectionString: url }),
   orm: (own: pg.Pool) => drizzle(own),
   around: ({ db }, next) => db.execute("select 1").then(next),
-  routes: { one: { handler: earlier } },
+  routes: { one: { handler: needsOrm } },
 });
 
 defineConsumer({

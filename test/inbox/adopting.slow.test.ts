@@ -1,22 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  doctor,
-  quarantine,
-  retryIn,
-  sql,
-  type Inbox,
-  type MessageHandler,
-  type MessageInput,
-} from "../../src/index.ts";
+import { doctor, quarantine, retryIn, sql, type MessageHandler, type MessageInput } from "../../src/index.ts";
 import { listSource } from "./waiting/support.ts";
 import { compileErrors } from "../support/compile-examples.ts";
 import { until } from "../support/wait.ts";
 import { loadRecipe, recipes, recipeText, statements } from "./adopting-recipes.ts";
 import { message, testInbox, type TestInbox } from "./support.ts";
+import type { TestRoute } from "../support/route.ts";
 
 type Wrapper = (handler: MessageHandler) => MessageHandler;
-type Bridge = (inbox: Inbox, handler: MessageHandler) => MessageHandler;
+type Bridge<Old> = (old: Old, handler: MessageHandler) => MessageHandler;
 
 const [upsert = "", fillOldTable = "", markCompleted = "", appliedTwice = ""] = statements;
 const withOldTable = loadRecipe("withOldTable") as Wrapper;
@@ -25,8 +18,8 @@ const withUpsert = loadRecipe(
   { upsert },
   recipeText("withOldTable").replace(/^const claim = .*/m, "const claim = upsert;"),
 ) as Wrapper;
-const withOldConsumer = loadRecipe("withOldConsumer", { retryIn }) as Bridge;
-const withOldProducer = loadRecipe("withOldProducer") as Bridge;
+const withOldConsumer = loadRecipe("withOldConsumer", { retryIn }) as Bridge<TestRoute>;
+const withOldProducer = loadRecipe("withOldProducer") as Bridge<() => TestRoute>;
 const insert = /^const claim = "(.*)"/m.exec(recipeText("withOldTable"))![1]!;
 
 const messages = Array.from({ length: 90 }, (_, i) => message(`m${i}`, { key: `k${i % 7}` }));
@@ -43,9 +36,10 @@ function unreliable(): MessageHandler {
   };
 }
 
-const run = (inbox: Inbox, list: readonly MessageInput[], handler: MessageHandler) =>
+const run = (inbox: TestRoute, list: readonly MessageInput[], handler: MessageHandler) =>
   inbox.run(listSource(list), handler).finished;
-const drain = (inbox: Inbox, handler: MessageHandler) => inbox.work(handler, { untilDrained: true }).finished;
+const drain = (inbox: TestRoute, handler: MessageHandler) =>
+  inbox.work(handler, { untilDrained: true }).finished;
 
 async function oldCode({ pool }: TestInbox): Promise<(list: readonly MessageInput[]) => Promise<void>> {
   await pool.query("create table processed_messages (message_id text primary key)");
@@ -209,7 +203,7 @@ test("a message whose key is held up under the old name is not stored there", as
 test("a producer sends under its old and its new name at the same time", async (t) => {
   const { inbox, inboxWith, effects, quarantined } = await testInbox(t);
   await run(inbox, messages.slice(0, 20), pay);
-  const handler = withOldProducer(inbox, unreliable());
+  const handler = withOldProducer(() => inbox, unreliable());
   const renamed = messages.map((one) => ({ ...one, producer: "checkout" }));
   await Promise.all([run(inbox, renamed, handler), run(inboxWith({}), messages.slice(0, 70), handler)]);
   await drain(inbox, handler);

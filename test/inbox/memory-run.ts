@@ -1,14 +1,9 @@
 import type test from "node:test";
-import {
-  createMessage,
-  type Delivery,
-  type Intake,
-  type MessageHandler,
-  type RunOptions,
-} from "../../src/index.ts";
+import { createMessage, type Delivery, type Intake, type MessageHandler } from "../../src/index.ts";
 import type { Settlement, Source } from "../../src/index.ts";
 import type { Run } from "../../src/inbox/run/run.ts";
 import type { MessageInput } from "../../src/message/message.ts";
+import type { RunOptions } from "../../src/inbox/run/run.ts";
 
 interface Runs {
   run(source: Source, handler: MessageHandler, options?: RunOptions): Run | Promise<Run>;

@@ -1,18 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
-  createInbox,
   createMessage,
+  defineConsumer,
   idempotent,
   offsets,
   retryIn,
   versions,
+  type Protection,
   type Source,
   type Store,
-  type Protection,
 } from "../../src/index.ts";
 import { message, recordEffect, testInbox } from "./support.ts";
 import { createSealer } from "../../src/store/sealer.ts";
+import { TestRoute } from "../support/route.ts";
 
 const store = {
   connect: () => undefined,
@@ -59,13 +60,13 @@ test("refuses options that break their rule, naming field, rule and value", () =
     [{ fingerprint: { by: "json", except: ["sentAt"] } }, /fingerprint\.except\[0\]/],
   ];
   for (const [options, text] of wrong) {
-    const make = () => createInbox({ store, consumer: "c", ...options });
+    const make = () => new TestRoute({ store, consumer: "c", ...options });
     assert.throws(make, { code: "invalid-option", message: text }, JSON.stringify(options));
   }
 });
 
 test("refuses options of a run that break their rules, at once", () => {
-  const inbox = createInbox({ store, consumer: "c" });
+  const inbox = new TestRoute({ store, consumer: "c" });
   const run = (options: object) => () => inbox.run({} as Source, () => undefined, options);
   assert.throws(run({ mode: "later" }), {
     code: "invalid-option",
@@ -87,38 +88,27 @@ test("refuses options of a run that break their rules, at once", () => {
   assert.throws(work({ maxInHand: 5 }), { code: "invalid-option", message: /no option maxInHand/ });
 });
 
-test("refuses a handler that is missing, because its messages would run forever", async () => {
-  const inbox = createInbox({ store, consumer: "c" });
-  const missing = undefined as never;
-  const refused = {
+test("refuses a handler that is missing, because its messages would run forever", () => {
+  const routes = { events: { handler: undefined as never } };
+  assert.throws(() => defineConsumer({ name: "c", pool: () => assert.fail(), routes }), {
     code: "invalid-option",
-    message: "handler must be a function, or batch(…); got undefined.",
-  };
-  await assert.rejects(inbox.process(message("m"), missing), refused);
-  await assert.rejects(inbox.processBatch([message("m")], missing), refused);
-  await assert.rejects(inbox.dryRun(message("m"), missing), refused);
-  assert.throws(() => inbox.run({} as Source, missing), refused);
-  assert.throws(() => inbox.work(missing), refused);
+    message: /routes\.events.*handler must be a function.*; got undefined/,
+  });
 });
 
 test("refuses a protection that cannot work, at once", async () => {
   const source = { name: "files" } as Source;
   const log = { name: "kafka:payments", byOffset: true } as Source;
   const run = (protect: Protection | undefined, from: Source) => () =>
-    createInbox({ store, consumer: "c", protect }).run(from, () => undefined);
+    new TestRoute({ store, consumer: "c", protect }).run(from, () => undefined);
   const refused = (message: RegExp) => ({ code: "invalid-option", message });
   assert.throws(run(offsets(), source), refused(/needs a log without ids, and files is not one/));
   assert.throws(run(undefined, log), refused(/kafka:payments does not say how to find the id/));
   assert.throws(run(byVersion, log), refused(/protect: versions\(\) needs it/));
-  const one = createInbox({ store, consumer: "c" });
-  assert.throws(
-    () => one.run(source, () => undefined, { protect: offsets() }),
-    refused(/needs a log without ids/),
-  );
   assert.throws(() => versions(undefined as never), refused(/versions needs an object of options/));
   assert.throws(() => versions({ entity: "/sku" } as never), refused(/entity must be a function/));
   assert.throws(() => versions({ ...byVersion, expectsNext: true } as never), refused(/versions: /));
-  const caller = (protect: Protection) => createInbox({ store, consumer: "c", protect });
+  const caller = (protect: Protection) => new TestRoute({ store, consumer: "c", protect });
   await assert.rejects(caller(offsets()).process(message("m"), recordEffect), refused(/process needs ids/));
   await assert.rejects(
     caller(idempotent()).processInTransaction({}, message("m"), () => 1),
@@ -128,7 +118,7 @@ test("refuses a protection that cannot work, at once", async () => {
 
 test("takes the defaults with a pool of any size", () => {
   for (const maxConnections of [undefined, 1, 2, 100]) {
-    createInbox({ store: { ...store, driver: { ...store.driver, maxConnections } }, consumer: "c" });
+    new TestRoute({ store: { ...store, driver: { ...store.driver, maxConnections } }, consumer: "c" });
   }
 });
 

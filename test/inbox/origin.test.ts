@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox, receiveMessage, type Delivery, type Origin, type Source } from "../../src/index.ts";
+import { receiveMessage, type Delivery, type Origin, type Source } from "../../src/index.ts";
 import { rejectMessage } from "../../src/message/reject-message.ts";
 import { originText, readOrigin } from "../../src/message/origin.ts";
 import { createAdmin } from "../../src/operate/admin.ts";
 import { explain } from "../../src/operate/explain.ts";
 import { findEntry } from "../../src/store/quarantine/find-entry.ts";
 import { testInbox } from "./support.ts";
+import { TestRoute } from "../support/route.ts";
 
 const from = (offset: number): Origin => ({ source: "payments", partition: 3, position: String(offset) });
 
@@ -46,7 +47,7 @@ function topic(ids: readonly string[]): Source {
 test("the record that brought a message reaches each attempt, its entry in quarantine, and explain", async (t) => {
   const { store, pool } = await testInbox(t);
   const consumer = "accounting";
-  const inbox = createInbox({ store, consumer, keepOrigin: true, retry: { delayMs: 1 } });
+  const inbox = new TestRoute({ store, consumer, keepOrigin: true, retry: { delayMs: 1 } });
   const seen: [string, Origin | undefined][] = [];
   await inbox.run(topic(["applied", "again"]), (message) => {
     seen.push([message.id, message.origin]);

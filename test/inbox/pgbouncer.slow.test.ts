@@ -1,41 +1,39 @@
 import assert from "node:assert/strict";
+import { test } from "node:test";
 import postgresJs from "postgres";
 import type { MessageHandler } from "../../src/index.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { pgbouncerPath, startPgbouncer } from "../support/pgbouncer.ts";
 import { testPool } from "../support/postgres.ts";
 import { requireOrSkip } from "../support/require-or-skip.ts";
-import { testBothForms } from "./both-forms.ts";
+import { declaredInbox } from "./declared-inbox.ts";
 import { message } from "./support.ts";
 
 const reason = "pgbouncer is not installed (Debian: apt-get install pgbouncer)";
 
-testBothForms(
-  "applies a batch once through a pooler that gives every transaction another connection (DRV-07)",
-  async (open, t) => {
-    if (!requireOrSkip(t, pgbouncerPath() !== undefined, reason)) return;
-    const { url, schema, effects, inboxWith } = await open();
-    const pooled = await startPgbouncer(t, url);
-    const unprepared = postgresJs(pooled, { max: 4, prepare: false, onnotice: () => undefined });
-    // Without a time it may wait for ever here (postgres 3.4.9): docs/advanced/drivers.md.
-    onTestEnd(t, () => unprepared.end({ timeout: 1 }));
-    const pools = [
-      await testPool(t, { url: pooled }),
-      await testPool(t, { url: pooled, pipeline: false }),
-      unprepared,
-    ];
-    // A pooler keeps no search_path, so the handler names its schema.
-    const handler: MessageHandler = ({ id }, { tx }) =>
-      tx.query(`insert into ${schema}.applied (message_id) values ($1)`, [id]).then(() => undefined);
-    const messages = Array.from({ length: 200 }, (_, i) => message(`m${i}`, { key: `k${i % 11}` }));
-    const results = await Promise.all(
-      pools.map((pool) => inboxWith({ consumer: "pooled", lanes: 3 }, pool).processBatch(messages, handler)),
-    );
-    for (const processed of results) {
-      for (const { outcome } of processed)
-        assert.ok(["applied", "duplicate", "busy"].includes(outcome), outcome);
-    }
-    assert.equal(Object.keys(await effects()).length, 200);
-    assert.deepEqual(new Set(Object.values(await effects())), new Set([1]));
-  },
-);
+test("applies a batch once through a pooler that gives every transaction another connection (DRV-07)", async (t) => {
+  if (!requireOrSkip(t, pgbouncerPath() !== undefined, reason)) return;
+  const { url, schema, effects, inboxWith } = await declaredInbox(t);
+  const pooled = await startPgbouncer(t, url);
+  const unprepared = postgresJs(pooled, { max: 4, prepare: false, onnotice: () => undefined });
+  // Without a time it may wait for ever here (postgres 3.4.9): docs/advanced/drivers.md.
+  onTestEnd(t, () => unprepared.end({ timeout: 1 }));
+  const pools = [
+    await testPool(t, { url: pooled }),
+    await testPool(t, { url: pooled, pipeline: false }),
+    unprepared,
+  ];
+  // A pooler keeps no search_path, so the handler names its schema.
+  const handler: MessageHandler = ({ id }, { tx }) =>
+    tx.query(`insert into ${schema}.applied (message_id) values ($1)`, [id]).then(() => undefined);
+  const messages = Array.from({ length: 200 }, (_, i) => message(`m${i}`, { key: `k${i % 11}` }));
+  const results = await Promise.all(
+    pools.map((pool) => inboxWith({ consumer: "pooled", lanes: 3 }, pool).processBatch(messages, handler)),
+  );
+  for (const processed of results) {
+    for (const { outcome } of processed)
+      assert.ok(["applied", "duplicate", "busy"].includes(outcome), outcome);
+  }
+  assert.equal(Object.keys(await effects()).length, 200);
+  assert.deepEqual(new Set(Object.values(await effects())), new Set([1]));
+});

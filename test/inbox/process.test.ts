@@ -5,7 +5,7 @@ import { PermanentError, postgres, quarantine, retryIn, type MessageHandler } fr
 import { codeOf } from "../../src/errors.ts";
 import { testPool } from "../support/postgres.ts";
 import { moveHorizon } from "../support/horizon.ts";
-import { testBothForms } from "./both-forms.ts";
+import { declaredInbox } from "./declared-inbox.ts";
 import { gate, message, recordEffect, testInbox } from "./support.ts";
 import { listQuarantine } from "../../src/store/quarantine/list-quarantine.ts";
 
@@ -63,34 +63,28 @@ test("rolls back what the handler wrote before it threw", async (t) => {
   assert.deepEqual(await effects(), {});
 });
 
-testBothForms(
-  "keeps the same id with another payload in quarantine and leaves the first applied",
-  async (open) => {
-    const { inbox, effects, quarantined } = await open();
-    await inbox.process(message("m1", { payload: "first" }), recordEffect);
-    const result = await inbox.process(message("m1", { payload: "second" }), recordEffect);
-    assert.deepEqual([result.outcome, result.settle], ["conflict", "ack"]);
-    assert.equal((result.error as { code?: string }).code, "payload-conflict");
-    assert.deepEqual(await effects(), { m1: 1 });
-    const entries = await quarantined();
-    assert.equal(entries.length, 1);
-    assert.equal(entries[0]?.code, "payload-conflict");
-    assert.equal(entries[0]?.payload?.toString(), "second");
-  },
-);
+test("keeps the same id with another payload in quarantine and leaves the first applied", async (t) => {
+  const { inbox, effects, quarantined } = await declaredInbox(t);
+  await inbox.process(message("m1", { payload: "first" }), recordEffect);
+  const result = await inbox.process(message("m1", { payload: "second" }), recordEffect);
+  assert.deepEqual([result.outcome, result.settle], ["conflict", "ack"]);
+  assert.equal((result.error as { code?: string }).code, "payload-conflict");
+  assert.deepEqual(await effects(), { m1: 1 });
+  const entries = await quarantined();
+  assert.equal(entries.length, 1);
+  assert.equal(entries[0]?.code, "payload-conflict");
+  assert.equal(entries[0]?.payload?.toString(), "second");
+});
 
-testBothForms(
-  "counts the same conflicting body on one entry, and keeps a third body beside it",
-  async (open) => {
-    const { inbox, store } = await open();
-    await inbox.process(message("m1", { payload: "first" }), recordEffect);
-    for (const payload of ["second", "second", "third"]) {
-      assert.equal((await inbox.process(message("m1", { payload }), recordEffect)).outcome, "conflict");
-    }
-    const rows = await listQuarantine(store, {});
-    assert.deepEqual(rows.map((row) => row.deliveries).sort(), [1, 2]);
-  },
-);
+test("counts the same conflicting body on one entry, and keeps a third body beside it", async (t) => {
+  const { inbox, store } = await declaredInbox(t);
+  await inbox.process(message("m1", { payload: "first" }), recordEffect);
+  for (const payload of ["second", "second", "third"]) {
+    assert.equal((await inbox.process(message("m1", { payload }), recordEffect)).outcome, "conflict");
+  }
+  const rows = await listQuarantine(store, {});
+  assert.deepEqual(rows.map((row) => row.deliveries).sort(), [1, 2]);
+});
 
 test("writes the effect row of an ambiguous dispatch once: the effect commits with the claim", async (t) => {
   // The dispatcher's own timeout belongs to the outbox; what the inbox owes it is one effect row to dispatch from.
@@ -223,8 +217,8 @@ test("answers copies with another payload as conflicts when they follow one in t
 });
 
 for (const isolation of ["repeatable read", "serializable"] as const) {
-  testBothForms(`counts no attempt for duplicates that race at ${isolation} (CLM-04)`, async (open, t) => {
-    const { url, schema, inboxWith, effects, pool } = await open();
+  test(`counts no attempt for duplicates that race at ${isolation} (CLM-04)`, async (t) => {
+    const { url, schema, inboxWith, effects, pool } = await declaredInbox(t);
     const workers = await Promise.all(
       Array.from({ length: 6 }, async () =>
         inboxWith({ isolation }, await testPool(t, { url, schema, max: 2 })),
@@ -376,37 +370,34 @@ test("gives the handler's result to the caller that applied it", async (t) => {
   assert.equal((await inbox.process(message("m1"), () => 42)).result, undefined);
 });
 
-testBothForms(
-  "survives an error that cannot be printed, a thrown nothing, and a circle of causes",
-  async (open) => {
-    const { inbox, quarantined } = await open({ retry: { maxAttempts: 1 } });
-    const circle = new Error("circle");
-    circle.cause = circle;
-    const thrown: unknown[] = [
-      undefined,
-      null,
-      "text",
-      circle,
-      Object.create(null),
-      new Error(`NUL \0 and \ud800 and ${"long ".repeat(100_000)}`),
-      {
-        get message() {
-          throw new Error("getter");
-        },
-        get code() {
-          throw new Error("getter");
-        },
+test("survives an error that cannot be printed, a thrown nothing, and a circle of causes", async (t) => {
+  const { inbox, quarantined } = await declaredInbox(t, { retry: { maxAttempts: 1 } });
+  const circle = new Error("circle");
+  circle.cause = circle;
+  const thrown: unknown[] = [
+    undefined,
+    null,
+    "text",
+    circle,
+    Object.create(null),
+    new Error(`NUL \0 and \ud800 and ${"long ".repeat(100_000)}`),
+    {
+      get message() {
+        throw new Error("getter");
       },
-    ];
-    for (const [i, value] of thrown.entries()) {
-      const result = await inbox.process(message(`m${i}`), async () => {
-        throw value;
-      });
-      assert.equal(result.outcome, "rejected", `thrown[${i}]: ${result.outcome} ${String(result.error)}`);
-    }
-    assert.equal((await quarantined()).length, thrown.length);
-  },
-);
+      get code() {
+        throw new Error("getter");
+      },
+    },
+  ];
+  for (const [i, value] of thrown.entries()) {
+    const result = await inbox.process(message(`m${i}`), async () => {
+      throw value;
+    });
+    assert.equal(result.outcome, "rejected", `thrown[${i}]: ${result.outcome} ${String(result.error)}`);
+  }
+  assert.equal((await quarantined()).length, thrown.length);
+});
 
 test("writes no payload into the text of an error, though JSON.parse quotes it", async (t) => {
   const { inbox, pool } = await testInbox(t, { retry: { maxAttempts: 1 } });

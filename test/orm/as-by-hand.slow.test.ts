@@ -13,7 +13,7 @@ import postgresJs4 from "postgres-4";
 import type { Sequelize } from "sequelize";
 import type { DataSource } from "typeorm";
 import { codeOf, ignore } from "../../src/errors.ts";
-import { createInbox, postgres } from "../../src/index.ts";
+import { postgres } from "../../src/index.ts";
 import { message, testInbox } from "../inbox/support.ts";
 import { postgresJsClient } from "../store/drivers/subject.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -22,6 +22,7 @@ import { rawRows } from "./prisma-8-client.ts";
 import { prismaClient, type TestPrismaClient } from "./prisma-client.ts";
 import type { SubjectName } from "./subjects.ts";
 import { testOrm } from "./test-orm.ts";
+import { TestRoute } from "../support/route.ts";
 
 const raw: Partial<Record<SubjectName, (orm: never, text: string) => PromiseLike<unknown>>> = {
   "Drizzle on pg": (db: NodePgDatabase, text) => db.execute(text),
@@ -184,10 +185,15 @@ for (const version of [3, 4]) {
     ) as postgresJs.Sql;
     onTestEnd(t, () => sql.end({ timeout: 1 }));
     const { logger, logged } = keepLog();
-    const inbox = createInbox({ store: postgres(sql, { schema }), consumer: "shop", orm: sql, logger });
+    const inbox = new TestRoute<unknown, postgresJs.TransactionSql>({
+      store: postgres(sql, { schema }),
+      consumer: "shop",
+      orm: sql,
+      logger,
+    });
     assert.throws(
       () =>
-        createInbox({
+        new TestRoute({
           store: postgres(sql, { schema }),
           consumer: "shop",
           orm: postgresJsClient(t, url, {}),

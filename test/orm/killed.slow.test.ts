@@ -8,7 +8,7 @@ import { generatePrismaClient } from "./prisma-client.ts";
 const program = `
   import { PrismaPg } from "@prisma/adapter-pg";
   import pg from "pg";
-  import { createInbox, postgres } from "transactional-inbox";
+  import { defineConsumer } from "transactional-inbox";
   import { subscribe } from "./src/observe/events.ts";
   import { PrismaClient } from "./${await generatePrismaClient()}";
 
@@ -16,16 +16,18 @@ const program = `
   const { DATABASE_URL: connectionString, SCHEMA: schema, DIES } = process.env;
   const prisma = new PrismaClient({ adapter: new PrismaPg({ connectionString }, { schema }) });
   const pool = new pg.Pool({ connectionString });
-  const inbox = createInbox({ store: postgres(pool), consumer: "accounting", orm: prisma });
   if (DIES === "after the commit") subscribe("committed", die);
-  const { outcome } = await inbox.process({ producer: "p", id: "1", payload: "{}" }, async (message, { db }) => {
+  async function handler(message, { db }) {
     await db.account.update({ where: { id: "a" }, data: { balance: { increment: 5 } } });
     if (DIES === "before the commit") {
       die();
       await new Promise(() => undefined);
     }
-  });
+  }
+  const consumer = defineConsumer({ name: "accounting", pool, orm: () => prisma, routes: { credits: { handler } } });
+  const { outcome } = await consumer.route("credits").process({ producer: "p", id: "1", payload: "{}" });
   console.log(outcome);
+  await consumer.close();
   await prisma.$disconnect();
   await pool.end();`;
 

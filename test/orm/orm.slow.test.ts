@@ -3,17 +3,19 @@ import { test } from "node:test";
 import type { NodePgDatabase } from "drizzle-orm/node-postgres";
 import type { Knex } from "knex";
 import type { Transaction as KyselyTransaction } from "kysely";
+import type pg from "pg";
 import { ignore } from "../../src/errors.ts";
 import { until } from "../support/wait.ts";
 import { keepLog } from "../support/log.ts";
 import { runOf } from "../inbox/memory-run.ts";
-import { createInbox, type HandlerContext, type Message } from "../../src/index.ts";
+import { type HandlerContext, type Message } from "../../src/index.ts";
 import { userTransaction } from "../../src/store/drivers/user-transaction.ts";
 import { message, testInbox } from "../inbox/support.ts";
 import { rawRows, type Prisma8 } from "./prisma-8-client.ts";
 import type { TestPrismaTransaction } from "./prisma-client.ts";
 import { subjectNames, type SubjectName } from "./subjects.ts";
 import { testOrm } from "./test-orm.ts";
+import { TestRoute } from "../support/route.ts";
 
 for (const name of subjectNames) {
   test(`${name} works inside a handler`, async (t) => {
@@ -218,7 +220,12 @@ test("a query that a handler forgets to await is logged", async (t) => {
 
 test("with a pool of pg, a handler gets a client for libraries that take one", async (t) => {
   const { pool, store, inboxWith } = await testInbox(t);
-  const inbox = createInbox({ store, consumer: "library", orm: pool, logger: keepLog().logger });
+  const inbox = new TestRoute<unknown, pg.PoolClient>({
+    store,
+    consumer: "library",
+    orm: pool,
+    logger: keepLog().logger,
+  });
   const { outcome, result } = await inbox.process(message("m1"), async (_message, { db }) => {
     await db.query("insert into account values ($1, $2)", [1, 5]);
     const text =

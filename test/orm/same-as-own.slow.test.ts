@@ -8,7 +8,6 @@ import type { Knex } from "knex";
 import { sql as kyselySql, type Kysely } from "kysely";
 import type { Sequelize, Transaction } from "sequelize";
 import type { DataSource, EntityManager as TypeOrmManager } from "typeorm";
-import { httpReceiver } from "transactional-inbox/http";
 import { codeOf, hasCode, ignore } from "../../src/errors.ts";
 import { sql } from "../../src/index.ts";
 import { message } from "../inbox/support.ts";
@@ -198,14 +197,11 @@ test("MikroORM's global em joins the transaction through around", async (t) => {
 
 for (const name of ["Prisma", "Prisma 8"] as const)
   test(`with ${name}, a request with an idempotency key is applied once`, async (t) => {
-    const { inbox, add, balance } = await testOrm(t, name);
-    const receive = httpReceiver({
-      inbox,
-      identity: "idempotency-key",
-      verify: false,
-      principal: () => ({ producer: "alice" }),
-      handler: (_, { db }) => add(db, "a").then(ignore),
-    });
+    const { inboxWith, orm, add, balance } = await testOrm(t, name);
+    const webhook = { verify: false, principal: () => ({ producer: "alice" }) } as const;
+    const receive = inboxWith({ orm, format: "idempotency-key", webhook })
+      .open((_, { db }) => add(db, "a").then(ignore))
+      .receiver();
     const request = {
       method: "POST",
       body: "{}",

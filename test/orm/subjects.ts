@@ -16,7 +16,7 @@ import { prismaClient, type TestPrismaTransaction } from "./prisma-client.ts";
 
 /** An ORM as a user has it, over the tables `account` and `transfer`. */
 export interface OpenOrm<Db> {
-  /** What `createInbox({ orm })` gets. */
+  /** The consumer's `orm`. */
   readonly orm: object;
   /** What a handler may use by mistake in place of its `db`. MikroORM has no such object. */
   readonly outside?: Db | undefined;

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test, type TestContext } from "node:test";
-import { createInbox } from "../../src/index.ts";
 import { openSlots } from "../../src/store/queue/slots.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { effect, until } from "../relay/support.ts";
+import { TestRoute } from "../support/route.ts";
 
 type Kind = "effects" | "messages" | "messages of a route";
 
@@ -17,7 +17,7 @@ interface Explained {
 async function blocksBehind(t: TestContext, kind: Kind, backlog: number): Promise<number> {
   const { store, pool, commit, outbox } = await testOutbox(t);
   const queue = kind === "effects" ? ">there" : "accounting";
-  const inbox = createInbox({ store, consumer: "accounting" });
+  const inbox = new TestRoute({ store, consumer: "accounting", route: "orders" });
   async function add(tenant: string, count: number): Promise<unknown> {
     const rows = Array.from({ length: count }, () => ({ id: randomUUID(), tenant, key: "shared" }));
     if (kind === "effects")
@@ -27,10 +27,7 @@ async function blocksBehind(t: TestContext, kind: Kind, backlog: number): Promis
           rows.map((row) => effect(row.id, row)),
         ),
       );
-    return inbox.accept(
-      rows.map((row) => ({ ...row, producer: "shop", payload: "{}" })),
-      { source: "orders" },
-    );
+    return inbox.accept(rows.map((row) => ({ ...row, producer: "shop", payload: "{}" })));
   }
   await openSlots(store, [queue]);
   for (let left = backlog; left > 0; left -= 500) await add("busy", 500);

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
-import { createAdmin, runDue, type MessageHandler } from "../../src/index.ts";
+import { createAdmin, defineConsumer, type MessageHandler } from "../../src/index.ts";
 import { again, sent, type Answer } from "../../src/relay/answer.ts";
-import { createRelay } from "../../src/relay/create-relay.ts";
 import type { Destination } from "../../src/relay/destination.ts";
 import type { Effect } from "../../src/relay/effect.ts";
 import { queueStatus } from "../../src/store/queue/queue-status.ts";
@@ -12,6 +11,7 @@ import { testOutbox, type TestOutbox } from "../outbox/support.ts";
 import { effect, startRelay, until } from "../relay/support.ts";
 import { keepLog } from "../support/log.ts";
 import { lengthenTimers } from "../support/timers.ts";
+import { onTestEnd } from "../support/cleanup.ts";
 
 const ids = (name: string, count: number): string[] =>
   Array.from({ length: count }, (_, i) => `${name}-${i}`);
@@ -30,9 +30,10 @@ const request = (place: TestOutbox, names: readonly string[]): Promise<unknown> 
   );
 
 /** One scheduled call in a new instance. */
-async function send({ store }: TestOutbox, there: Destination): Promise<number | undefined> {
-  const relay = createRelay({ store, destinations: { there }, logger: keepLog().logger });
-  return (await runDue({ relays: [relay], timeLimitMs: 60_000 })).nextDueInMs;
+async function send({ pool, schema }: TestOutbox, there: Destination): Promise<number | undefined> {
+  const destinations = { there: { via: () => there } };
+  const sender = defineConsumer({ name: "sender", pool, schema, destinations, logger: keepLog().logger });
+  return (await sender.runDue({ timeLimitMs: 60_000 }).finally(sender.close)).nextDueInMs;
 }
 
 const answering = (answerOf: (effect: Effect) => Answer, more: Destination = {}): Destination => ({
@@ -119,10 +120,7 @@ test("a running relay obeys the pause that another relay was asked for", async (
   await until(
     async () => (await place.pool.query("select from breaker where name = 'asked'")).rowCount === 1,
   );
-  await until(() => {
-    for (const relay of relays) relay.wake();
-    return relays.every((relay) => relay.health()["there"]?.state === "paused");
-  });
+  await until(() => relays.every((relay) => relay.health()["there"]?.state === "paused"));
   await request(place, ["second"]);
   await Promise.all(relays.map((relay) => relay.stop()));
   assert.deepEqual(calls, ["first"]);
@@ -235,28 +233,36 @@ test("a healthy replica does not make a broken one use up attempts", async (t) =
 
 for (const isWarm of [false, true])
   test(`scheduled calls wait out a bad release, and the first call of the mended one applies all: ${isWarm ? "one instance" : "new instances"}`, async (t) => {
-    const { store, inboxWith, quarantined } = await testInbox(t);
+    const { store, pool, schema, inbox, quarantined } = await testInbox(t);
     const admin = createAdmin({ store });
-    const create = () => inboxWith({ retry: { maxAttempts: 6, delayMs: 3_600_000, maxDelayMs: 3_600_000 } });
+    let release = broken;
+    function create() {
+      const consumer = defineConsumer({
+        name: "accounting",
+        pool,
+        schema,
+        logger: keepLog().logger,
+        retry: { maxAttempts: 6, delayMs: 3_600_000, maxDelayMs: 3_600_000 },
+        routes: { events: { handler: (one, context) => release(one, context) } },
+      });
+      onTestEnd(t, consumer.close);
+      return consumer;
+    }
     const warm = create();
     const call = async (handler: MessageHandler): Promise<number> => {
-      const inbox = isWarm ? warm : create();
-      const report = await runDue({
-        workers: [(options) => inbox.work(handler, options)],
-        timeLimitMs: 60_000,
-      });
-      return report.messages.applied;
+      release = handler;
+      return (await (isWarm ? warm : create()).runDue({ timeLimitMs: 60_000 })).messages.applied;
     };
     const later = async (handler: MessageHandler): Promise<number> => (
       await admin.retryNow({}),
       call(handler)
     );
-    await warm.accept(message("bad"));
+    await inbox.accept(message("bad"));
     for (const id of ids("early", 5)) {
       await later(broken);
-      await warm.accept(message(id));
+      await inbox.accept(message(id));
     }
-    await warm.accept(ids("m", 40).map((id) => message(id)));
+    await inbox.accept(ids("m", 40).map((id) => message(id)));
     for (let round = 0; round < 7; round++) await later(broken);
     assert.deepEqual(await quarantined(), []);
     assert.equal(await call(exceptBad), 45);

@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test, type TestContext } from "node:test";
 import { ignore } from "../../src/errors.ts";
-import { createInbox } from "../../src/index.ts";
 import type { EffectInput } from "../../src/outbox/effect.ts";
 import { SlotLeases, type LeaseRequest } from "../../src/queue/slot-leases.ts";
 import type { Verdict } from "../../src/store/effects/settle.ts";
@@ -17,6 +16,7 @@ import { findStuck } from "../../src/store/stuck/stuck.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { effect, relayId, settleEffects, takeEffects, until, verdict } from "../relay/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
+import { TestRoute } from "../support/route.ts";
 
 const idsOf = (taken: readonly TakenMessage[]): readonly string[] => taken.map(({ id }) => id);
 
@@ -210,7 +210,7 @@ for (const queue of [">there", "accounting"]) {
 
   async function withRows(t: TestContext, ids: readonly string[]) {
     const place = await oneSlot(t, queue);
-    const inbox = createInbox({ store: place.store, consumer: "accounting" });
+    const inbox = new TestRoute({ store: place.store, consumer: "accounting" });
     const messages = ids.map((id) => ({
       producer: "shop",
       id,
@@ -238,9 +238,14 @@ for (const queue of [">there", "accounting"]) {
 
 test("a slot that never empties goes to the process of another route", async (t) => {
   const { store, take, slots, process, pool } = await oneSlot(t, "accounting");
-  const inbox = createInbox({ store, consumer: "accounting" });
-  const accept = (id: string, source: string) =>
-    inbox.accept({ producer: "shop", id, tenant: id[0]!, key: "shared", payload: "{}" }, { source });
+  const accept = (id: string, route: string) =>
+    new TestRoute({ store, consumer: "accounting", route }).accept({
+      producer: "shop",
+      id,
+      tenant: id[0]!,
+      key: "shared",
+      payload: "{}",
+    });
   for (const id of ["a1", "b1", "c1", "d1"]) await accept(id, "orders");
   await accept("r1", "refunds");
   const orders = { sources: ["orders"], served: ["orders"], maxMessages: 1 };

@@ -16,5 +16,6 @@ export const testOutbox = ({ store, producer, headers, logger }: TestOutboxOptio
     producer,
     headers,
     log: createLog(logger),
+    check: { destination: () => undefined, body: (effect) => effect },
     place: (_tx, effects) => Promise.resolve([{ store, given: effects, effects }]),
   });

@@ -75,11 +75,12 @@ export class TestRoute<Data = unknown, Db = unknown> {
     return (this.#last = route);
   }
 
-  readonly process = async (
+  readonly process = async <Result>(
     message: Given,
-    handler: Handler<Data, unknown, Db>,
+    handler: Handler<Data, Result, Db>,
     limits?: CallLimits,
-  ): Promise<Processed> => this.open(handler).engine.process(message, limits);
+  ): Promise<Processed<Result>> =>
+    this.open(handler).engine.process(message, limits) as Promise<Processed<Result>>;
 
   readonly processBatch = async (
     messages: readonly Given[],

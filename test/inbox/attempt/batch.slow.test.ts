@@ -25,11 +25,14 @@ const recordAll = batch(
 );
 const forms: Record<string, Handler> = { tx: recordEffect, statements: recordStatement, set: recordAll };
 
+/** So that returned statements share transactions too. */
+const auto = { transactions: "auto" } as const;
+
 const outcomesOf = (processed: readonly Processed[]): string[] => processed.map(({ outcome }) => outcome);
 
 for (const [form, handler] of Object.entries(forms)) {
   test(`applies every message of a batch once, in few transactions, with a handler of the form ${form}`, async (t) => {
-    const { inbox, inboxWith, effects } = await testInbox(t, { lanes: 1, maxTransactionMs: 60_000 });
+    const { inbox, inboxWith, effects } = await testInbox(t, { ...auto, lanes: 1, maxTransactionMs: 60_000 });
     const consumer = `few-${form}`;
     const commits = listen(t, "committed", consumer);
     const messages = Array.from({ length: 1_000 }, (_, i) => message(`m${i}`, { key: `k${i % 50}` }));
@@ -47,7 +50,7 @@ for (const [form, handler] of Object.entries(forms)) {
   });
 
   test(`sets one failing message aside and applies its 99 neighbours, with a handler of the form ${form} (BAT-05)`, async (t) => {
-    const { inbox, effects, pool } = await testInbox(t);
+    const { inbox, effects, pool } = await testInbox(t, auto);
     await pool.query("alter table applied add constraint no_poison check (message_id <> 'm50')");
     const messages = Array.from({ length: 100 }, (_, i) => message(`m${i}`, { key: "one" }));
     const outcomes = outcomesOf(await inbox.processBatch(messages, handler));
@@ -62,7 +65,7 @@ for (const [form, handler] of Object.entries(forms)) {
 }
 
 test("answers an in-batch copy after the first one's commit, and a copy with another payload as a conflict (BAT-02)", async (t) => {
-  const { inbox, effects, quarantined } = await testInbox(t);
+  const { inbox, effects, quarantined } = await testInbox(t, auto);
   const outcomes = await inbox.processBatch(
     [message("m1"), message("m2"), message("m1"), message("m2", { payload: "other" }), message("m1")],
     recordEffect,
@@ -76,7 +79,7 @@ test("answers an in-batch copy after the first one's commit, and a copy with ano
 });
 
 test("answers the copies of a failing message for redelivery and counts one attempt", async (t) => {
-  const { inbox, pool } = await testInbox(t);
+  const { inbox, pool } = await testInbox(t, auto);
   const outcomes = await inbox.processBatch([message("m1"), message("m1")], () =>
     Promise.reject(new Error("no")),
   );
@@ -85,7 +88,7 @@ test("answers the copies of a failing message for redelivery and counts one atte
 });
 
 test("claims 10,000 messages in one statement (BAT-01)", async (t) => {
-  const { inboxWith } = await testInbox(t);
+  const { inboxWith } = await testInbox(t, auto);
   const consumer = "large";
   const commits = listen(t, "committed", consumer);
   const large = inboxWith({
@@ -108,6 +111,7 @@ test("claims 10,000 messages in one statement (BAT-01)", async (t) => {
 
 test("does not deadlock when two inboxes claim overlapping batches in opposite order (BAT-04)", async (t) => {
   const { url, schema, inboxWith, effects } = await testInbox(t, {
+    ...auto,
     lanes: 1,
     limits: { claimLockTimeoutMs: 10_000 },
   });
@@ -132,7 +136,7 @@ test("does not deadlock when two inboxes claim overlapping batches in opposite o
 });
 
 test("fails a handler whose list holds something else than statements, instead of leaving it out", async (t) => {
-  const { inbox, effects } = await testInbox(t);
+  const { inbox, effects } = await testInbox(t, auto);
   const mixed = ({ id }: Message) =>
     [sql`insert into applied (message_id) values (${id})`, undefined] as never;
   const result = await inbox.process(message("m1"), mixed);
@@ -145,7 +149,7 @@ test("fails a handler whose list holds something else than statements, instead o
 });
 
 test("knows statements and words of another copy of the package", async (t) => {
-  const { inbox, effects } = await testInbox(t);
+  const { inbox, effects } = await testInbox(t, auto);
   const file = await bundle(join(import.meta.dirname, "../../../src/index.ts"));
   const copy = (await import(pathToFileURL(file).href)) as typeof Package;
   assert.notEqual(copy.sql, sql);
@@ -164,7 +168,7 @@ test("knows statements and words of another copy of the package", async (t) => {
 });
 
 test("claims duplicates in full batches from the start", async (t) => {
-  const { inboxWith } = await testInbox(t);
+  const { inboxWith } = await testInbox(t, auto);
   const consumer = "again";
   const messages = Array.from({ length: 2_000 }, (_, i) => message(`m${i}`, { key: `k${i % 9}` }));
   await inboxWith({ consumer }).processBatch(messages, () => undefined);
@@ -178,7 +182,7 @@ test("claims duplicates in full batches from the start", async (t) => {
 });
 
 test("uses no savepoint", async (t) => {
-  const { store, inboxWith } = await testInbox(t);
+  const { store, inboxWith } = await testInbox(t, auto);
   const texts: string[] = [];
   const spying = inboxWith({
     store: {
@@ -211,7 +215,7 @@ test("uses no savepoint", async (t) => {
 });
 
 test("never lets two handlers of one key overlap, and keeps the order of a key around a failure", async (t) => {
-  const { inbox, pool } = await testInbox(t, { lanes: 3 });
+  const { inbox, pool } = await testInbox(t, { ...auto, lanes: 3 });
   const running = new Map<string, number>();
   const handler: MessageHandler = async ({ id, key }, { tx }) => {
     const lane = key ?? "";
@@ -235,7 +239,7 @@ test("never lets two handlers of one key overlap, and keeps the order of a key a
 });
 
 test("does not lose an update of read-modify-write handlers on one key", async (t) => {
-  const { inbox, pool } = await testInbox(t);
+  const { inbox, pool } = await testInbox(t, auto);
   await pool.query("insert into account (id) values (1)");
   const handler: MessageHandler = async (_, { tx }) => {
     const { rows } = await tx.query<{ balance: string }>("select balance from account where id = 1");
@@ -249,7 +253,7 @@ test("does not lose an update of read-modify-write handlers on one key", async (
 });
 
 test("learns how slow a handler is and keeps its transactions short", async (t) => {
-  const { inboxWith, effects } = await testInbox(t);
+  const { inboxWith, effects } = await testInbox(t, auto);
   const consumer = "slow";
   const commits = listen(t, "committed", consumer);
   let delayMs = 0;
@@ -276,7 +280,7 @@ test("learns how slow a handler is and keeps its transactions short", async (t) 
 });
 
 test("starts at one message without a key, grows while nothing is in the way, and gets through a storm of crossing locks", async (t) => {
-  const { inboxWith, pool } = await testInbox(t);
+  const { inboxWith, pool } = await testInbox(t, auto);
   const consumer = "unkeyed";
   const commits = listen(t, "committed", consumer);
   await pool.query("insert into account (id) select generate_series(1, 20)");
@@ -302,7 +306,7 @@ test("starts at one message without a key, grows while nothing is in the way, an
 });
 
 test("gives an unreadable message its quarantine and its neighbours their effect", async (t) => {
-  const { inbox, effects, quarantined } = await testInbox(t);
+  const { inbox, effects, quarantined } = await testInbox(t, auto);
   const outcomes = await inbox.processBatch(
     [
       message("m1"),
@@ -331,7 +335,7 @@ test(
   "gives every message of any batch the right outcome and every effect once",
   { timeout: 120_000 },
   async (t) => {
-    const { inboxWith, pool } = await testInbox(t, { retry: { delayMs: 10, maxAttempts: 2 } });
+    const { inboxWith, pool } = await testInbox(t, { ...auto, retry: { delayMs: 10, maxAttempts: 2 } });
     type Kind = "new" | "failing" | "permanent" | "invalid";
     const delivery = fc.record({
       id: fc.integer({ min: 0, max: 25 }),

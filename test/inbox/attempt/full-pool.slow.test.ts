@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import postgresJs from "postgres";
-import { createInbox, postgres } from "../../../src/index.ts";
+import { postgres, sent, type MessageHandler } from "../../../src/index.ts";
 import { createRelay } from "../../../src/relay/create-relay.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { copiedDatabase } from "../../support/copied-database.ts";
@@ -11,6 +11,7 @@ import { keepLog } from "../../support/log.ts";
 import { inboxDatabase } from "../../support/postgres.ts";
 import { gate, until } from "../../support/wait.ts";
 import { message, testInbox } from "../support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 for (const [others, runs] of [
   ["are slow", 1],
@@ -22,18 +23,17 @@ for (const [others, runs] of [
     const { inboxWith, pool } = await testInbox(t, {}, { max: 3, url: await copiedDatabase(t, []) });
     const inbox = inboxWith({ orm: pool });
     const begun: string[] = [];
+    const handler: MessageHandler = async ({ id }, { tx }) => {
+      const lock = () => tx.query("select pg_advisory_xact_lock(hashtext(current_schema()))");
+      if (id === "asks") await lock();
+      begun.push(id);
+      await until(() => begun.length >= 3);
+      if (id !== "asks") await sleep(100);
+      if (id === "asks" || others === "ask for connections too") await pool.query("select 1");
+      else await (others === "are slow" ? sleep(5_000) : lock());
+    };
     const outcomes = await Promise.all(
-      ["asks", "b", "c"].map((id) =>
-        inbox.process(message(id, { key: id }), async (_, { tx }) => {
-          const lock = () => tx.query("select pg_advisory_xact_lock(hashtext(current_schema()))");
-          if (id === "asks") await lock();
-          begun.push(id);
-          await until(() => begun.length >= 3);
-          if (id !== "asks") await sleep(100);
-          if (id === "asks" || others === "ask for connections too") await pool.query("select 1");
-          else await (others === "are slow" ? sleep(5_000) : lock());
-        }),
-      ),
+      ["asks", "b", "c"].map((id) => inbox.process(message(id, { key: id }), handler)),
     );
     assert.deepEqual(new Set(outcomes.map(({ outcome }) => outcome)), new Set(["applied"]));
     assert.equal(begun.length, 2 + runs);
@@ -51,11 +51,12 @@ for (const [name, open] of [
     const warmUp = (text: string) => ("unsafe" in pool ? pool.unsafe(text) : pool.query(text));
     await Promise.all([warmUp("select pg_sleep(0.2)"), warmUp("select pg_sleep(0.2)")]);
     const store = postgres(pool, { schema, connectTimeoutMs: 300 });
-    const inbox = createInbox({ consumer: "accounting", store, logger });
+    const inbox = new TestRoute({ consumer: "accounting", store, logger });
     await inbox.accept([message("first")]);
     const hasStarted = gate();
-    const worker = inbox.work(() => hasStarted.open(), { workerLeaseMs: 3_000 });
-    const relay = createRelay({ store, logger, destinations: { mail: () => undefined } });
+    const handler: MessageHandler = ({ id }) => (id === "first" ? hasStarted.open() : sleep(9_000));
+    const worker = inbox.work(handler, { workerLeaseMs: 3_000 });
+    const relay = createRelay({ store, logger, destinations: { mail: () => sent() } });
     onTestEnd(t, async () => {
       await Promise.all([worker.stop(), relay.stop()]);
       await pool.end();
@@ -63,7 +64,7 @@ for (const [name, open] of [
     const leases = `select coalesce(bool_and(lease_until > now()), false) as alive from worker where queue = 'accounting'`;
     // A start fails if it gets no connection, so the pool must fill later.
     await Promise.all([hasStarted.opened, relay.start()]);
-    const slow = ["a", "b"].map((id) => inbox.process(message(id, { key: id }), () => sleep(9_000)));
+    const slow = ["a", "b"].map((id) => inbox.process(message(id, { key: id }), handler));
     await sleep(8_000);
     const { alive } = (await observer.query<{ alive: boolean }>(leases)).rows[0]!;
     await Promise.all(slow);
@@ -81,14 +82,13 @@ test("handlers that fill their pool and await one shared query do not time out",
   const inbox = inboxWith({ orm: pool });
   let begun = 0;
   let shared: Promise<unknown> | undefined;
+  const handler: MessageHandler = async () => {
+    begun++;
+    await until(() => begun >= 3);
+    await (shared ??= pool.query("select 1"));
+  };
   const outcomes = await Promise.all(
-    ["a", "b", "c"].map((id) =>
-      inbox.process(message(id, { key: id }), async () => {
-        begun++;
-        await until(() => begun >= 3);
-        await (shared ??= pool.query("select 1"));
-      }),
-    ),
+    ["a", "b", "c"].map((id) => inbox.process(message(id, { key: id }), handler)),
   );
   assert.deepEqual([new Set(outcomes.map(({ outcome }) => outcome)), begun], [new Set(["applied"]), 4]);
 });

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { PrismaPg } from "@prisma/adapter-pg";
-import { createAdmin, postgres, sql, type Inbox, type MessageHandler } from "../../../src/index.ts";
-import { batch } from "../../support/route.ts";
+import { createAdmin, postgres, sql, type MessageHandler } from "../../../src/index.ts";
+import { batch, type TestRoute } from "../../support/route.ts";
 import { stuckChecks } from "../../../src/doctor/stuck-checks.ts";
 import { letTimePass } from "../../doctor/time-passes.ts";
 import { prisma8Client } from "../../orm/prisma-8-client.ts";
@@ -48,7 +48,7 @@ async function freeze(t: TestContext, { pool, schema, inbox }: TestInbox, keys: 
 }
 
 type Send = (id: string, key: string) => Promise<unknown>;
-const paths: Record<string, (t: TestContext, inbox: Inbox, handler: MessageHandler) => Send> = {
+const paths: Record<string, (t: TestContext, inbox: TestRoute, handler: MessageHandler) => Send> = {
   process: (_, inbox, handler) => (id, key) => inbox.process(keyed(id, key), handler),
   processBatch: (_, inbox, handler) => (id, key) => inbox.processBatch([keyed(id, key)], handler),
   run(t, inbox, handler) {

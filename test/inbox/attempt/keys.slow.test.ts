@@ -1,19 +1,17 @@
 import assert from "node:assert/strict";
 import { describe, test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { httpReceiver } from "../../../src/http.ts";
-import { sqsLambda } from "../../../src/sqs.ts";
 import {
   formats,
   idempotent,
   postgres,
   sql,
   versions,
-  type Inbox,
   type MessageHandler,
   type Processed,
 } from "../../../src/index.ts";
-import { batch } from "../../support/route.ts";
+import { answerBeforeMs, createSqsLambda } from "../../../src/brokers/sqs/lambda.ts";
+import { batch, type TestRoute } from "../../support/route.ts";
 import { testPool } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
 import { runOf } from "../memory-run.ts";
@@ -27,6 +25,7 @@ const keyed = (id: string, key = "k") => ({
 });
 const identity = formats.json({ producer: "shop", idPath: "/id", keyPath: "/key" });
 const outcomes = (all: readonly Processed[]): string[] => all.map(({ outcome }) => outcome);
+const takesWebhooks = { format: identity, webhook: { verify: false } } as const;
 const nothing = (): undefined => undefined;
 
 /** An inbox on a pool of its own, which shares only the database with the others. */
@@ -51,7 +50,7 @@ const someoneWaits = ({ pool, schema, inbox }: TestInbox): Promise<unknown> =>
   });
 
 /** Starts a handler of the key `k` that runs until `release` is called. */
-async function holdKey(inbox: Inbox) {
+async function holdKey(inbox: TestRoute) {
   const [begun, released] = [gate(), gate()];
   const done = inbox.process(keyed("holder"), async (_, { tx }) => {
     await tx.query("insert into applied (message_id) values ('holder')");
@@ -64,7 +63,7 @@ async function holdKey(inbox: Inbox) {
 
 type Path = (
   t: TestContext,
-  inbox: Inbox,
+  inbox: TestRoute,
   handler: MessageHandler,
 ) => (id: string, key: string) => Promise<unknown>;
 
@@ -76,22 +75,17 @@ const paths: Readonly<Record<string, Path>> = {
     return (id, key) => run.deliver([keyed(id, key)]);
   },
   work(t, inbox, handler) {
-    const worker = inbox.work(handler, { sources: ["stored"] });
+    const worker = inbox.work(handler);
     t.after(() => worker.stop());
-    return (id, key) => inbox.accept(keyed(id, key), { source: "stored" });
+    return (id, key) => inbox.accept(keyed(id, key));
   },
   http(_, inbox, handler) {
-    const receiver = httpReceiver({
-      inbox,
-      identity,
-      verify: false,
-      handler: async (message, context) => void (await handler(message, context)),
-    });
+    const receiver = inbox.open(handler).receiver();
     return (id, key) =>
       receiver(new Request("http://shop.test/", { method: "POST", body: keyed(id, key).payload }));
   },
   lambda(_, inbox, handler) {
-    const lambda = sqsLambda(inbox, handler, { identity });
+    const lambda = createSqsLambda(inbox.open(handler).engine, { identity, answerBeforeMs });
     const eventSourceARN = "arn:aws:sqs:eu-central-1:1:payments";
     return (id, key) =>
       lambda({
@@ -117,7 +111,7 @@ describe("handlers of one key never overlap", () => {
   };
   for (const [name, options] of Object.entries(settings))
     test(`on all paths of two processes, ${name}`, async (t) => {
-      const kit = await testInbox(t, options);
+      const kit = await testInbox(t, { ...takesWebhooks, ...options });
       const { pool } = kit;
       const keys = ["1", "2", "3"];
       await pool.query("insert into account (id) values (1), (2), (3)");
@@ -272,7 +266,7 @@ for (const order of ["park-key", "skip"] as const)
 
 describe("a handler that calls the inbox with its own key", () => {
   test("does not wait for itself, on any path or at any depth", async (t) => {
-    const kit = await testInbox(t);
+    const kit = await testInbox(t, takesWebhooks);
     const { inbox } = kit;
     const other = await otherProcess(t, kit);
     const seen: Processed[] = [];
@@ -422,7 +416,7 @@ describe("two handlers that call the inbox with each other's key", { concurrency
       const other = where === "one process" ? kit.inbox : await otherProcess(t, kit, options);
       const begun = { x: gate(), y: gate() };
       const apply: MessageHandler = ({ id }) => sql`insert into applied (message_id) values (${id})`;
-      const cross = (inbox: Inbox, own: "x" | "y", wanted: "x" | "y") =>
+      const cross = (inbox: TestRoute, own: "x" | "y", wanted: "x" | "y") =>
         inbox.process(keyed(own, own), async (message, context) => {
           const call = async (): Promise<void> => {
             begun[own].open();

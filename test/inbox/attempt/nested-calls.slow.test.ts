@@ -81,9 +81,9 @@ describe(
 
         function send({ method, payments }: Pick<Call, "method" | "payments">): Promise<Processed[]>[] {
           const messages = payments.map(messageOf);
-          if (method === "accept") return [inbox.accept(messages, source)];
-          if (method === "processBatch") return [inbox.processBatch(messages, handler, source)];
-          return messages.map(async (message) => [await inbox.process(message, handler, source)]);
+          if (method === "accept") return [inbox.accept(messages)];
+          if (method === "processBatch") return [inbox.processBatch(messages, handler)];
+          return messages.map(async (message) => [await inbox.process(message, handler)]);
         }
 
         /** Delivers again as a broker does. */
@@ -102,7 +102,7 @@ describe(
             else
               dropped.push({
                 call,
-                answer: inbox.processBatch(call.payments.map(messageOf), handler, source),
+                answer: inbox.processBatch(call.payments.map(messageOf), handler),
               });
         }
 
@@ -119,7 +119,6 @@ describe(
         }
 
         const dropped: { readonly call: Call; readonly answer: Promise<Processed[]> }[] = [];
-        const source = { source: "shop" };
         const handler: MessageHandler = async ({ id }, context) => {
           const payment = all.find((one) => one.id === id)!;
           await make(payment, "handler", context.signal);
@@ -129,7 +128,7 @@ describe(
           context.afterCommit(() => make(payment, "last callback"));
         };
 
-        const worker = inbox.work(handler, { sources: ["shop"] });
+        const worker = inbox.work(handler);
         t.after(() => worker.stop());
         loose.push(deliver({ method: "processBatch", payments: first.slice(2) }));
         loose.push(deliver({ method: "process", payments: first.slice(0, 2) }));

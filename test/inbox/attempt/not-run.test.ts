@@ -8,7 +8,7 @@ const validate = (value: unknown) => (value === 0 ? { issues: [{ message: "zero"
 const payloadSchema = { "~standard": { version: 1, vendor: "test", validate } } as never;
 
 test("a message that does not fit the schema goes to quarantine, and does not count as applied", async (t) => {
-  const { inbox, effects, quarantined } = await testInbox(t, { payloadSchema });
+  const { inbox, effects, quarantined } = await testInbox(t, { validate: payloadSchema });
   const { outcome } = await inbox.process(message("unfit", { payload: "0" }), recordEffect);
   assert.equal(outcome, "rejected");
   assert.deepEqual(
@@ -19,7 +19,7 @@ test("a message that does not fit the schema goes to quarantine, and does not co
 });
 
 test("a message that leaves a shared transaction and then fails leaves no effect", async (t) => {
-  const { inbox, pool } = await testInbox(t, { lanes: 1, retry: { maxAttempts: 1 } });
+  const { inbox, pool } = await testInbox(t, { transactions: "auto", lanes: 1, retry: { maxAttempts: 1 } });
   const messages = Array.from({ length: 61 }, (_, n) => message(`m${n}`, { key: "k" }));
   const record = ({ id }: Message) => sql`insert into applied (message_id) values (${id})`;
   const outcomes = await inbox.processBatch(messages, (given, { outbox }) => {

@@ -1,19 +1,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { postgres, type Inbox } from "../../../src/index.ts";
-import { beginUntil } from "../../../src/inbox/calls/begin-limit.ts";
-import type { ReceiverCallOptions } from "../../../src/inbox/routing/call-options.ts";
+import { postgres, type MessageHandler } from "../../../src/index.ts";
 import { testPool } from "../../support/postgres.ts";
 import { gate, testInbox } from "../support.ts";
+import type { TestRoute } from "../../support/route.ts";
 
 const keyed = (id: string, key: string) => ({ producer: "shop", id, key, payload: "{}" });
-const limited = (signal: AbortSignal): ReceiverCallOptions => ({ [beginUntil]: signal });
 
-async function hold(inbox: Inbox, id: string, options?: ReceiverCallOptions) {
+/** Makes a handler that keeps the message `holder` until it is released, and notes the ids of the others. */
+function holding() {
   const [begun, released] = [gate(), gate()];
-  const done = inbox.processBatch([keyed(id, "k")], () => (begun.open(), released.opened), options);
-  await begun.opened;
-  return () => (released.open(), done);
+  const others: string[] = [];
+  const handler: MessageHandler = ({ id }) =>
+    id === "holder" ? (begun.open(), released.opened) : void others.push(id);
+  async function hold(inbox: TestRoute, beginUntil?: AbortSignal) {
+    const done = inbox.processBatch([keyed("holder", "k")], handler, { beginUntil });
+    await begun.opened;
+    return () => (released.open(), done);
+  }
+  return { handler, others, hold };
 }
 
 for (const waitsFor of ["a key in this process", "a key in another process", "a lane", "a connection"]) {
@@ -22,22 +27,18 @@ for (const waitsFor of ["a key in this process", "a key in another process", "a 
     const { schema, inboxWith } = await testInbox(t, { limits: { claimLockTimeoutMs: 10_000 } });
     const pool = await testPool(t, { schema, max: 3 });
     const inbox = inboxWith({ store: postgres(pool, { schema }), lanes: waitsFor === "a lane" ? 1 : 2 });
-    const release = await hold(waitsFor === "a key in another process" ? inboxWith({}) : inbox, "holder");
+    const { handler, others, hold } = holding();
+    const release = await hold(waitsFor === "a key in another process" ? inboxWith({}) : inbox);
     const clients = waitsFor === "a connection" ? [await pool.connect(), await pool.connect()] : [];
     const message = keyed("late", waitsFor.startsWith("a key") ? "k" : "other");
-    let calls = 0;
-    const [answer] = await inbox.processBatch(
-      [message],
-      () => void calls++,
-      limited(AbortSignal.timeout(200)),
-    );
+    const [answer] = await inbox.processBatch([message], handler, { beginUntil: AbortSignal.timeout(200) });
     assert.deepEqual([answer?.outcome, answer?.settle], ["busy", "retry"]);
     const stored = inbox.accept(message);
     for (const client of clients) client.release();
     assert.equal((await stored).outcome, "stored");
     await release();
-    await inbox.processBatch([keyed("behind it", message.key)], () => undefined);
-    assert.equal(calls, 0);
+    await inbox.processBatch([keyed("behind it", message.key)], handler);
+    assert.deepEqual(others, ["behind it"]);
   });
 }
 
@@ -45,8 +46,9 @@ test("a handler that has begun runs on, and only the copy that waits for it gets
   const { inbox } = await testInbox(t);
   const overdue = new AbortController();
   const { signal } = overdue;
-  const release = await hold(inbox, "one", limited(signal));
+  const { handler, hold } = holding();
+  const release = await hold(inbox, signal);
   setTimeout(() => overdue.abort(), 200);
-  assert.equal((await inbox.process(keyed("one", "k"), () => undefined, limited(signal))).outcome, "busy");
+  assert.equal((await inbox.process(keyed("holder", "k"), handler, { beginUntil: signal })).outcome, "busy");
   assert.equal((await release())[0]?.outcome, "applied");
 });

@@ -133,9 +133,9 @@ test("savepoints, and texts that only look like control, are the handler's", asy
   await assertUntouched(world);
 });
 
-test("validates with the consumer's schema first, and refuses a message without an id", async (t) => {
+test("validates with the route's schema first, and refuses a message without an id", async (t) => {
   const world = await testInbox(t);
-  const strict = world.inboxWith({ payloadSchema: z.object({ amount: z.number() }) } as never);
+  const strict = world.inboxWith({ validate: z.object({ amount: z.number() }) });
   const invalid = await strict.dryRun(message("m1"), recordEffect);
   assert.ok(invalid.answer.kind === "failed" && invalid.answer.code === "invalid-payload");
   assert.deepEqual(invalid.statements, []);

@@ -3,11 +3,11 @@ import { test } from "node:test";
 import pg from "pg";
 import postgresJs from "postgres";
 import { z } from "zod";
-import { createInbox, postgres, versions } from "../../../src/index.ts";
+import { postgres, versions } from "../../../src/index.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { testPool } from "../../support/postgres.ts";
-import { testBothForms } from "../both-forms.ts";
 import { gate, message, testInbox } from "../support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 test("applies once inside the caller's own transaction, and is undone by its rollback", async (t) => {
   const { inbox, pool, effects } = await testInbox(t);
@@ -150,7 +150,7 @@ test("two payloads with one id in one transaction end in an error that says to r
   const second = message("m1", { payload: "second" });
   for (const call of [
     (client: pg.PoolClient) => inbox.processInTransaction(client, second, () => undefined),
-    (client: pg.PoolClient) => inbox.acceptInTransaction(client, [second]),
+    (client: pg.PoolClient) => inbox.acceptInTransaction(client, second),
   ]) {
     const client = await pool.connect();
     await client.query("begin");
@@ -174,20 +174,25 @@ test("throws on what the work throws, so that the caller rolls back", async (t) 
   assert.deepEqual(await effects(), {});
 });
 
-testBothForms("leaves the caller's lock_timeout as it was", async (open) => {
-  const { inbox, pool } = await open();
+test("leaves the caller's lock_timeout as it was", async (t) => {
+  const { inbox, pool } = await testInbox(t);
   const client = await pool.connect();
   await client.query("begin");
   await client.query("set local lock_timeout = '1234ms'");
-  await inbox.join(client, message("m1"));
+  await inbox.processInTransaction(client, message("m1"), () => undefined);
+  await inbox.acceptInTransaction(client, message("m2"));
   assert.deepEqual((await client.query("show lock_timeout")).rows, [{ lock_timeout: "1234ms" }]);
   await client.query("commit");
   client.release();
 });
 
-test("reads the payload with the consumer's schema and quarantines what does not fit", async (t) => {
+test("reads the payload with the route's schema and quarantines what does not fit", async (t) => {
   const { store, pool, quarantined } = await testInbox(t);
-  const inbox = createInbox({ store, consumer: "typed", payloadSchema: z.object({ amount: z.int() }) });
+  const inbox = new TestRoute<{ amount: number }>({
+    store,
+    consumer: "typed",
+    validate: z.object({ amount: z.int() }),
+  });
   const seen: number[] = [];
   const good = await inbox.process(
     message("m1", { payload: '{"amount":5}' }),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { testBothForms } from "../both-forms.ts";
+import { declaredInbox } from "../declared-inbox.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 
 test("compares JSON by what it means, unless bytes are asked for (HSH-01)", async (t) => {
@@ -16,8 +16,8 @@ test("compares JSON by what it means, unless bytes are asked for (HSH-01)", asyn
   }
 });
 
-testBothForms("sees a conflict that JSON.parse would round away (HSH-02)", async (open) => {
-  const { inboxWith } = await open();
+test("sees a conflict that JSON.parse would round away (HSH-02)", async (t) => {
+  const { inboxWith } = await declaredInbox(t);
   const inbox = inboxWith({});
   await inbox.process(message("m1", { payload: '{"id":9007199254740993}' }), recordEffect);
   const second = await inbox.process(message("m1", { payload: '{"id":9007199254740992}' }), recordEffect);
@@ -39,8 +39,8 @@ test("tolerates a resend that differs only in the paths left out (HSH-05)", asyn
   );
 });
 
-testBothForms("reads no conflict out of a changed mode, and still sees a changed payload", async (open) => {
-  const { inboxWith } = await open();
+test("reads no conflict out of a changed mode, and still sees a changed payload", async (t) => {
+  const { inboxWith } = await declaredInbox(t);
   const options = [{ by: "bytes" }, { by: "json" }, { by: "json", except: ["/sentAt"] }] as const;
   for (const [before, after] of options.flatMap((one) => options.map((other) => [one, other] as const))) {
     const consumer = JSON.stringify([before, after]);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test, { describe, type TestContext } from "node:test";
 import type pg from "pg";
-import { createInbox, postgres, sql, type MessageHandler } from "../../../src/index.ts";
+import { postgres, sent, sql, type MessageHandler } from "../../../src/index.ts";
 import { createRelay } from "../../../src/relay/create-relay.ts";
 import { addTenant, memoryBroker, payment, tenantDatabase } from "../many-schemas/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
@@ -9,6 +9,7 @@ import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
 import { runOf } from "../memory-run.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 async function lock(t: TestContext, pool: pg.Pool, table: string): Promise<() => Promise<unknown>> {
   const client = await pool.connect();
@@ -20,7 +21,7 @@ async function lock(t: TestContext, pool: pg.Pool, table: string): Promise<() =>
 describe("tables that cannot be used", { concurrency: 2 }, () => {
   test("a locked ledger shows in log and health, and work goes on afterwards", async (t) => {
     const { inbox, store, pool, logged, effects } = await testInbox(t);
-    const relay = createRelay({ store, logger: keepLog().logger, destinations: { mail: () => undefined } });
+    const relay = createRelay({ store, logger: keepLog().logger, destinations: { mail: () => sent() } });
     onTestEnd(t, () => relay.stop());
     await relay.start();
     const run = runOf(t, inbox, recordEffect);
@@ -50,7 +51,7 @@ describe("tables that cannot be used", { concurrency: 2 }, () => {
     const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
     const arrive: MessageHandler = ({ tenant, id }) =>
       sql`insert into public.arrived (tenant, id) values (${tenant}, ${id})`;
-    const inbox = createInbox({
+    const inbox = new TestRoute({
       store,
       consumer: "accounting",
       logger: keepLog().logger,

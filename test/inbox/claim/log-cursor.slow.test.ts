@@ -109,7 +109,7 @@ test("what can never be handled, and what the schema does not read, is in quaran
   const { member, applied, count, cursor, pool, schema } = await openLogs(t);
   const one = member("one", (offset) => (offset === 5 ? Promise.reject(new Error("never")) : undefined), {
     ...{ order: "skip", retry: { maxAttempts: 1, delayMs: 1 } },
-    payloadSchema: {
+    validate: {
       "~standard": {
         ...{ version: 1, vendor: "test" },
         validate: (value: unknown) =>

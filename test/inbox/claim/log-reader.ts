@@ -1,7 +1,8 @@
 // A process that applies the records of a log until it is killed, or through.
 import pg from "pg";
-import { createInbox, createMessage, postgres } from "../../../src/index.ts";
+import { createMessage } from "../../../src/index.ts";
 import type { Delivery, Intake, Source } from "../../../src/inbox/source.ts";
+import { startDeclared } from "../../support/start-declared.ts";
 
 const [url = "", schema = "", last = "0"] = process.argv.slice(2);
 const pool = new pg.Pool({
@@ -58,21 +59,20 @@ const source: Source = {
   close: async () => undefined,
 };
 
-const inbox = createInbox({
-  store: postgres(pool, { schema }),
-  ...{ consumer: "accounting", lanes: 3, maxBatch: 25 },
-  retry: { delayMs: 10, maxAttempts: 3 },
-});
-const run = inbox.run(
+const started = await startDeclared({
+  pool,
+  schema,
+  name: "accounting",
   source,
-  async (message, { tx }) => {
+  async handler(message, { tx }) {
     const { offset } = message.json() as { offset: number };
     // Each first attempt of these fails, in whatever process it is.
     const failed = await pool.query(`select from ${schema}.attempt where message_id = $1`, [message.id]);
     if (offset % 50 === 13 && failed.rows.length === 0) throw new Error("once");
     await tx.query("insert into applied (log, record) values ($1, $2)", [message.producer, offset]);
   },
-  { workerLeaseMs: 500, maxInHand: 200 },
-);
-await run.finished;
+  options: { lanes: 3, maxBatch: 25, retry: { delayMs: 10, maxAttempts: 3 } },
+  run: { workerLeaseMs: 500, maxInHand: 200 },
+});
+await started.finished;
 await pool.end();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type test from "node:test";
-import { createInbox, createMessage, postgres, type InboxOptions } from "../../../src/index.ts";
+import { createMessage, postgres } from "../../../src/index.ts";
 import type { RunOptions } from "../../../src/inbox/run/run.ts";
 import type {
   Delivery,
@@ -13,6 +13,7 @@ import type {
 } from "../../../src/inbox/source.ts";
 import { pendingView } from "../../support/pending-view.ts";
 import { inboxDatabase } from "../../support/postgres.ts";
+import { TestRoute, type TestRouteOptions } from "../../support/route.ts";
 
 /** A log in the hands of a member. */
 export type Taken = Extract<TakenCursor, { readonly kind: "taken" }>;
@@ -85,12 +86,12 @@ export async function openLogs(t: test.TestContext) {
   const member = (
     by: string,
     before: Before = () => undefined,
-    options: Partial<InboxOptions<undefined>> & RunOptions = {},
+    options: Partial<TestRouteOptions> & Pick<RunOptions, "mode"> = {},
     over: unknown = pool,
   ) => {
     const hand = logSource();
     const { mode, ...inboxOptions } = options;
-    const inbox = createInbox({
+    const inbox = new TestRoute({
       store: postgres(over, { schema }),
       ...{ consumer: "accounting", lanes: 3, maxBatch: 20 },
       retry: { delayMs: 20, maxAttempts: 3 },

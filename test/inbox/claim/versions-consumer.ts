@@ -2,9 +2,9 @@
 import pg from "pg";
 import { createMessage, sql, versions, type Message } from "../../../src/index.ts";
 import type { Delivery, Intake } from "../../../src/inbox/source.ts";
-import { startEitherForm, type Calls } from "../../support/start-either-form.ts";
+import { startDeclared } from "../../support/start-declared.ts";
 
-const [url = "", schema = "", fate = "ends", calls] = process.argv.slice(2);
+const [url = "", schema = "", fate = "ends"] = process.argv.slice(2);
 const pool = new pg.Pool({
   connectionString: url,
   options: `-c search_path=${schema},public`,
@@ -52,7 +52,7 @@ const source = {
   close: async () => undefined,
 };
 
-const started = await startEitherForm(calls as Calls, {
+const started = await startDeclared({
   pool,
   schema,
   name: "shop",
@@ -63,6 +63,7 @@ const started = await startEitherForm(calls as Calls, {
     return sql`insert into product values (${sku}, ${version}) on conflict (sku) do update set version = excluded.version`;
   },
   options: {
+    transactions: "auto",
     lanes: 3,
     maxBatch: 50,
     maxCrashes: 1_000,

@@ -5,7 +5,6 @@ import test from "node:test";
 import { bundle } from "../../../scripts/bundle.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { installInbox, testDatabase } from "../../support/postgres.ts";
-import { callsInTurn, type Calls } from "../../support/start-either-form.ts";
 
 test("10,000 shuffled and repeated versions of 100 products, by four processes that are killed: none ever goes back", async (t) => {
   const { url, schema, pool } = await testDatabase(t);
@@ -24,20 +23,17 @@ test("10,000 shuffled and repeated versions of 100 products, by four processes t
   const path = await bundle(join(import.meta.dirname, "versions-consumer.ts"));
 
   /** Runs a consumer. Kills it once it has settled `most` deliveries. */
-  const consume = (most: number, calls: Calls): Promise<number | null> =>
+  const consume = (most: number): Promise<number | null> =>
     new Promise((resolve) => {
-      const child = fork(path, [url, schema, most === Infinity ? "ends" : "is killed", calls], {
-        execArgv: [],
-      });
+      const child = fork(path, [url, schema, most === Infinity ? "ends" : "is killed"], { execArgv: [] });
       onTestEnd(t, () => void child.kill("SIGKILL"));
       child.on("message", (settled) => void (Number(settled) >= most && child.kill("SIGKILL")));
       child.on("exit", resolve);
     });
   const codes = await Promise.all(
     [1, 2, 3, 4].map(async (n) => {
-      const calls = callsInTurn(n);
-      for (const most of [n * 300, n * 900]) assert.equal(await consume(most, calls), null, "it was killed");
-      return consume(Infinity, calls);
+      for (const most of [n * 300, n * 900]) assert.equal(await consume(most), null, "it was killed");
+      return consume(Infinity);
     }),
   );
   assert.deepEqual(codes, [0, 0, 0, 0]);

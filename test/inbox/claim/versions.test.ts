@@ -7,17 +7,16 @@ import {
   sql,
   versions,
   type Handler,
-  type Inbox,
   type Message,
   type MessageHandler,
   type MessageInput,
 } from "../../../src/index.ts";
-import { batch } from "../../support/route.ts";
+import { batch, type TestRoute } from "../../support/route.ts";
 import { explain } from "../../../src/operate/explain.ts";
 import { retireSource } from "../../../src/store/sources/retire-source.ts";
 import { until } from "../../support/wait.ts";
 import { runOf } from "../memory-run.ts";
-import { testBothForms } from "../both-forms.ts";
+import { declaredInbox } from "../declared-inbox.ts";
 import { listen, message, testInbox, type TestInbox, type TestInboxOptions } from "../support.ts";
 
 interface Price {
@@ -40,7 +39,7 @@ const record: MessageHandler = (given) =>
 
 /** An inbox that keeps newer versions only, and the versions that were applied, in order. */
 async function openPrices(t: test.TestContext, options: TestInboxOptions = {}) {
-  return withHistory(await testInbox(t, { protect, ...options }));
+  return withHistory(await testInbox(t, { protect, transactions: "auto", ...options }));
 }
 
 async function withHistory<Opened extends Pick<TestInbox, "pool">>(opened: Opened) {
@@ -99,7 +98,7 @@ for (const isolation of ["read committed", "repeatable read", "serializable"] as
 
 /** At the stricter isolation levels, a message may meet too many conflicts. A broker would deliver it again. */
 async function untilAcknowledged(
-  inbox: Inbox,
+  inbox: TestRoute,
   list: readonly MessageInput[],
   handler: Handler,
 ): Promise<void> {
@@ -120,8 +119,8 @@ test("versions that were stored first are applied the same way, and leave the qu
   assert.equal((await inbox.accept(list[0]!)).outcome, "duplicate");
 });
 
-testBothForms("an older version is only superseded once the newer one is committed", async (open) => {
-  const { inbox, history, quarantined } = await withHistory(await open({ protect }));
+test("an older version is only superseded once the newer one is committed", async (t) => {
+  const { inbox, history, quarantined } = await withHistory(await declaredInbox(t, { protect }));
   const handler: MessageHandler = (given, context) =>
     priceOf(given).version === 6 ? quarantine("no") : record(given, context);
   const results = await inbox.processBatch([price("a", 6), price("a", 5), price("a", 5, "copy")], handler);
@@ -133,10 +132,10 @@ testBothForms("an older version is only superseded once the newer one is committ
   assert.equal((await quarantined()).length, 1);
 });
 
-testBothForms("a message that waits while a newer version is applied ends as superseded", async (open, t) => {
+test("a message that waits while a newer version is applied ends as superseded", async (t) => {
   // It fails until the newer version is applied, however long that takes.
   const { inbox, history, count } = await withHistory(
-    await open({ protect, retry: { delayMs: 10, maxAttempts: 1_000 } }),
+    await declaredInbox(t, { protect, retry: { delayMs: 10, maxAttempts: 1_000 } }),
   );
   let fails = true;
   const run = runOf(t, inbox, (given, context) => {

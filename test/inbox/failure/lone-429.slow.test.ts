@@ -4,12 +4,13 @@ import { Readable } from "node:stream";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ndjson } from "../../../src/brokers/files/ndjson.ts";
-import { formats, type Inbox, type MessageHandler } from "../../../src/index.ts";
+import { formats, type MessageHandler } from "../../../src/index.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { until } from "../../support/wait.ts";
 import { vendorShop } from "../../webhooks/kept-support.ts";
 import { message, testInbox } from "../support.ts";
 import { listSource } from "../waiting/support.ts";
+import type { TestRoute } from "../../support/route.ts";
 
 /** Fails for the ids that begin with "large" or "slow". */
 function callVendor(id: string): void {
@@ -17,17 +18,19 @@ function callVendor(id: string): void {
   if (id.startsWith("slow")) throw new DOMException("The operation timed out.", "TimeoutError");
 }
 const handler: MessageHandler = ({ id }) => callVendor(id);
-/** Each source is judged by itself, so every message here has the name of `listSource`. */
-const source = "list";
-const deliver = (inbox: Inbox, id: string) => inbox.process(message(id), handler, { source });
+const deliver = (inbox: TestRoute, id: string, handle = handler) => inbox.process(message(id), handle);
 
 /** Delivers these messages up to 20 times, each after a success. Resolves with the run in which each one has ended. */
-async function endsOf(next: () => Inbox, ids: readonly string[]): Promise<Record<string, number>> {
+async function endsOf(
+  next: () => TestRoute,
+  ids: readonly string[],
+  handle = handler,
+): Promise<Record<string, number>> {
   const ends: Record<string, number> = {};
   for (let run = 1; run <= 20; run++)
     for (const id of ids.filter((one) => !(one in ends))) {
-      await deliver(next(), `small ${run} before ${id}`);
-      if ((await deliver(next(), id)).settle === "ack") ends[id] = run;
+      await deliver(next(), `small ${run} before ${id}`, handle);
+      if ((await deliver(next(), id, handle)).settle === "ack") ends[id] = run;
     }
   return ends;
 }
@@ -83,11 +86,13 @@ for (const [what, order, ends] of [
   test(`a source's lone 429 ${what}`, async (t) => {
     const { inbox, quarantined } = await testInbox(t, { order, retry: { delayMs: 0 } });
     let runs = 0;
-    const run = inbox.run(listSource([message("large", { key: "k" })]), async ({ id }) => {
-      await deliver(inbox, `small ${++runs}`);
+    const afterSuccess: MessageHandler = async ({ id }) => {
+      if (id !== "large") return;
+      await inbox.process(message(`small ${++runs}`), afterSuccess);
       await sleep(20);
       callVendor(id);
-    });
+    };
+    const run = inbox.run(listSource([message("large", { key: "k" })]), afterSuccess);
     onTestEnd(t, async () => void (await run.stop()));
     await until(async () => runs > 20 || (await quarantined()).length > 0);
     assert.equal((await quarantined()).length, ends ? 1 : 0);
@@ -96,11 +101,12 @@ for (const [what, order, ends] of [
 test("a stored message's 429 shows that a caller's is not lone", async (t) => {
   const { inbox } = await testInbox(t);
   let runs = 0;
-  const worker = inbox.work(({ id }) => (runs++, callVendor(id)), { sources: [source] });
+  const counting: MessageHandler = ({ id }) => (runs++, callVendor(id));
+  const worker = inbox.work(counting);
   onTestEnd(t, async () => void (await worker.stop()));
-  await inbox.accept(message("large and stored"), { source });
+  await inbox.accept(message("large and stored"));
   await until(() => runs > 1);
-  assert.deepEqual(await endsOf(() => inbox, ["large"]), {});
+  assert.deepEqual(await endsOf(() => inbox, ["large"], counting), {});
 });
 
 test("the repeats of a webhook that has a stored copy use no attempt for a lone 429", async (t) => {

@@ -1,23 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  createAdmin,
-  doctor,
-  type Inbox,
-  type MessageHandler,
-  type QuarantineEntry,
-} from "../../../src/index.ts";
+import { createAdmin, doctor, type MessageHandler, type QuarantineEntry } from "../../../src/index.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { testRandom } from "../../support/seed.ts";
 import { until } from "../../support/wait.ts";
 import { message, testInbox } from "../support.ts";
+import type { TestRoute } from "../../support/route.ts";
 
 const timeOut = (): never => {
   throw new DOMException("The operation timed out.", "TimeoutError");
 };
 const handler: MessageHandler = ({ id }) => (id.startsWith("huge") ? timeOut() : undefined);
-const deliver = (inbox: Inbox, id: string, type = "invoice") => inbox.process(message(id, { type }), handler);
+const deliver = (inbox: TestRoute, id: string, type = "invoice") =>
+  inbox.process(message(id, { type }), handler);
 
 for (const where of ["one process", "a new process for each delivery"])
   test(`a message that times out while its type works reaches quarantine after 17 runs, in ${where}`, async (t) => {
@@ -76,9 +72,13 @@ const withStatus = (fields: object) => Object.assign(new Error("Too Many Request
 test("429 from a service uses no attempt, unless attempts are stated or it is the handler's own answer", async (t) => {
   const { inbox, inboxWith } = await testInbox(t);
   let ids = 0;
+  let thrown: unknown;
+  const throwing: MessageHandler = ({ id }) =>
+    id.startsWith("good") ? undefined : Promise.reject(thrown as Error);
   const attemptsAfter = async (error: unknown, one = inbox) => {
-    await one.process(message(`good ${++ids}`), () => undefined);
-    return (await one.process(message(`m${ids}`), () => Promise.reject(error as Error))).attempts;
+    thrown = error;
+    await one.process(message(`good ${++ids}`), throwing);
+    return (await one.process(message(`m${ids}`), throwing)).attempts;
   };
   for (const fields of [
     { status: 429 },
@@ -138,12 +138,13 @@ test("nothing reaches quarantine if a random third of the calls time out, also a
   const { inbox } = await testInbox(t);
   const random = testRandom();
   let open = Array.from({ length: 150 }, (_, n) => message(`${n}`));
+  let isDown = true;
+  const flaky = () => (isDown || random.whole(0, 2) === 0 ? timeOut() : undefined);
   for (let run = 0; run < 20; run++)
-    await Promise.all(open.slice(0, 10).map((one) => inbox.process(one, timeOut)));
+    await Promise.all(open.slice(0, 10).map((one) => inbox.process(one, flaky)));
+  isDown = false;
   while (open.length > 0) {
-    const outcomes = await Promise.all(
-      open.map((one) => inbox.process(one, () => (random.whole(0, 2) === 0 ? timeOut() : undefined))),
-    );
+    const outcomes = await Promise.all(open.map((one) => inbox.process(one, flaky)));
     assert.deepEqual(
       outcomes.filter(({ outcome, attempts }) => outcome === "rejected" || attempts !== undefined),
       [],

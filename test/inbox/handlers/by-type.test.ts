@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type pg from "pg";
 import { z } from "zod";
-import { httpReceiver } from "transactional-inbox/http";
-import { byType, createAdmin, createInbox, createMessage, formats, sql } from "../../../src/index.ts";
-import { batch } from "../../support/route.ts";
+import { byType, createAdmin, createMessage, defineConsumer, formats, sql } from "../../../src/index.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
+import { keepLog } from "../../support/log.ts";
+import { batch, TestRoute } from "../../support/route.ts";
 import { entryId } from "../../operate/quarantine/support.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 
@@ -12,14 +14,13 @@ const paid = z.object({ amount: z.number() });
 const closed = z.object({ reason: z.string().transform(async (text) => text.trim()) });
 
 test("each type gets its handler, with the typed data of its own schema and the typed db", async (t) => {
-  const {
+  const { store, pool, effects, quarantined } = await testInbox(t);
+  const inbox = new TestRoute<unknown, pg.PoolClient>({
     store,
-    pool,
-    effects,
-    quarantined,
-    inbox: { log },
-  } = await testInbox(t);
-  const inbox = createInbox({ store, consumer: "typed", orm: pool, logger: log });
+    consumer: "typed",
+    orm: pool,
+    logger: keepLog().logger,
+  });
   const processed = await inbox.processBatch(
     [
       message("1", { type: "paid", payload: '{"amount":5}' }),
@@ -31,8 +32,8 @@ test("each type gets its handler, with the typed data of its own schema and the 
       {
         paid: { validate: paid, handler: ({ data }) => note(data.amount.toFixed(2)) },
         closed: {
-          schema: closed,
-          async handle({ data }, { db }) {
+          validate: closed,
+          async handler({ data }, { db }) {
             // @ts-expect-error -- only the other type has an amount
             assert.equal(data.amount, undefined);
             await db.query("insert into applied (message_id) values ($1)", [data.reason]);
@@ -73,14 +74,22 @@ test("others decides about other types, but a message without a type is never ig
   assert.deepEqual(await effects(), { m3: 1, m4: 1 });
 });
 
-test("a receiver of webhooks takes it, and its handlers get the request", async (t) => {
-  const { inbox, effects } = await testInbox(t);
-  const receive = httpReceiver({
-    inbox,
-    identity: formats.json({ idPath: "/id", typePath: "/type", producer: "shop" }),
-    verify: false,
-    handler: byType({ paid: (_, { request }) => note(request.method) }, { others: "ignore" }),
+test("a route with a webhook takes it, and its handlers get the request", async (t) => {
+  const { pool, schema, effects } = await testInbox(t);
+  const consumer = defineConsumer({
+    name: "accounting",
+    pool,
+    schema,
+    routes: {
+      shop: {
+        format: formats.json({ idPath: "/id", typePath: "/type", producer: "shop" }),
+        webhook: { verify: false },
+        handler: byType({ paid: (_, { request }) => note(request!.method) }, { others: "ignore" }),
+      },
+    },
   });
+  onTestEnd(t, consumer.close);
+  const receive = consumer.route("shop").fetch;
   for (const type of ["paid", "failed"]) {
     const body = JSON.stringify({ id: type, type });
     assert.ok((await receive(new Request("http://localhost/", { method: "POST", body }))).ok);
@@ -88,23 +97,16 @@ test("a receiver of webhooks takes it, and its handlers get the request", async 
   assert.deepEqual(await effects(), { POST: 1 });
 });
 
-test("a method keeps its object, and an object with handle may have a validate of its own", () => {
-  class Older {
-    validate = () => "older";
-    schema = undefined;
-    handle() {
-      return this.validate();
-    }
-  }
-  class Newer {
-    #name = "newer";
+test("a method keeps its object", () => {
+  class Payments {
+    #name = "payments";
     handler() {
       return this.#name;
     }
   }
-  const handler = byType({ older: new Older(), newer: new Newer() }, { others: "ignore" });
-  for (const type of ["older", "newer"])
-    assert.equal(handler(createMessage({ producer: "shop", id: "1", type, payload: "" }), {} as never), type);
+  const handler = byType({ paid: new Payments() }, { others: "ignore" });
+  const given = createMessage({ producer: "shop", id: "1", type: "paid", payload: "" });
+  assert.equal(handler(given, {} as never), "payments");
 });
 
 test("wrong arguments are refused at once", () => {
@@ -114,8 +116,7 @@ test("wrong arguments are refused at once", () => {
     {},
     { a: null },
     { a: batch(() => []) },
-    { a: { shema: paid, handle } },
-    { a: { schema: {}, handle } },
+    { a: { schema: paid, handle } },
     { a: { validat: paid, handler: handle } },
     { a: { validate: {}, handler: handle } },
     { a: { validate: paid, handler: batch(() => []) } },
@@ -128,7 +129,7 @@ test("wrong arguments are refused at once", () => {
 
 test("a repair must match payloadSchema and the schemas of its type, also nested ones", async (t) => {
   const { store, inbox } = await testInbox(t);
-  const inner = byType({ paid: { schema: paid, handle: recordEffect } }, { others: "ignore" });
+  const inner = byType({ paid: { validate: paid, handler: recordEffect } }, { others: "ignore" });
   const handler = byType({ paid: { validate: closed, handler: inner } }, { others: "ignore" });
   await inbox.process(message("1", { type: "paid" }), handler);
   const id = await entryId(store, "1");

@@ -15,11 +15,9 @@ import {
   type MessageHandler,
 } from "../../../src/index.ts";
 import { batch } from "../../support/route.ts";
-import { declared } from "../../../src/options/rules.ts";
 import { inTransaction } from "../../outbox/support.ts";
-import { gate, message, testInbox, type TestInboxOptions } from "../support.ts";
+import { gate, message, testInbox } from "../support.ts";
 
-const strict = { [declared]: true } as TestInboxOptions;
 const here = /dropped-work\.test\.ts:\d+:\d+/;
 const book = (id: string): BuiltStatement => sql`insert into applied (message_id) values (${id})`;
 const codeOf = (error: unknown): string | undefined => (error as InboxError | undefined)?.code;
@@ -61,8 +59,8 @@ const mistakes: Readonly<Record<string, MessageHandler>> = {
   byType: byType({ paid: () => void sql`select 2` }, { others: "ignore" }),
 };
 
-test("a declared consumer fails a handler that drops its work, names the place, and commits nothing", async (t) => {
-  const { inbox, effects, pool } = await testInbox(t, strict);
+test("a route fails a handler that drops its work, names the place, and commits nothing", async (t) => {
+  const { inbox, effects, pool } = await testInbox(t);
   for (const [name, handler] of Object.entries(mistakes)) {
     const { settle, error } = await inbox.process(message(name, { type: "paid" }), handler);
     assert.deepEqual([settle, codeOf(error)], ["retry", "dropped-work"], name);
@@ -75,18 +73,8 @@ test("a declared consumer fails a handler that drops its work, names the place, 
   assert.equal((await pool.query("select from effect")).rowCount, 0);
 });
 
-test("other inboxes apply such a message, and warn once for each place", async (t) => {
-  const { inbox, logged } = await testInbox(t);
-  for (const [name, handler] of Object.entries(mistakes))
-    for (const id of [`${name} 1`, `${name} 2`])
-      assert.equal((await inbox.process(message(id, { type: "paid" }), handler)).outcome, "applied");
-  const warnings = logged.filter((line) => line.startsWith("warn"));
-  assert.equal(warnings.length, Object.keys(mistakes).length);
-  for (const warning of warnings) assert.match(warning, here);
-});
-
 test("only the message that drops its work fails, however messages share transactions", async (t) => {
-  const { inboxWith, effects } = await testInbox(t, strict);
+  const { inboxWith, effects } = await testInbox(t);
   const plain: MessageHandler = ({ id }) => (id.endsWith("bad") ? void book(id) : book(id));
   const waiting: MessageHandler = async ({ id }, { tx }) => {
     await tx.query("select 1");
@@ -113,32 +101,30 @@ test("only the message that drops its work fails, however messages share transac
 });
 
 test("a statement that is dropped deep in a shared transaction is found, and a fragment is not taken for one", async (t) => {
-  const { inboxWith, effects, logged, pool } = await testInbox(t, { lanes: 1 });
+  const { inboxWith, effects, pool } = await testInbox(t, { transactions: "auto", lanes: 1 });
   const odd: Readonly<Record<string, (id: string) => unknown>> = {
     dropped: (id) => void book(id),
     fragment: (id) => statement(book(id).text, [id]),
   };
   let applied = 0;
-  for (const options of [{}, strict])
-    for (const [name, handle] of Object.entries(odd)) {
-      const messages = Array.from({ length: 300 }, (_, n) => message(`${applied} ${n}`));
-      const results = await inboxWith(options).processBatch(messages, ({ id }) =>
-        id.endsWith(" 250") ? handle(id) : book(id).expecting(1),
-      );
-      assert.deepEqual(
-        results.flatMap(({ error }) => codeOf(error) ?? []),
-        options === strict && name === "dropped" ? ["dropped-work"] : [],
-      );
-      applied += name === "dropped" ? 299 : 300;
-    }
+  for (const [name, handle] of Object.entries(odd)) {
+    const messages = Array.from({ length: 300 }, (_, n) => message(`${applied} ${n}`));
+    const results = await inboxWith({}).processBatch(messages, ({ id }) =>
+      id.endsWith(" 250") ? handle(id) : book(id).expecting(1),
+    );
+    assert.deepEqual(
+      results.flatMap(({ error }) => codeOf(error) ?? []),
+      name === "dropped" ? ["dropped-work"] : [],
+    );
+    applied += name === "dropped" ? 299 : 300;
+  }
   assert.deepEqual(Object.values(await effects()), Array<number>(applied).fill(1));
-  assert.equal(logged.filter((line) => line.includes("count as applied without it")).length, 1);
   const { rowCount } = await pool.query("select distinct xmin::text from applied");
   assert.ok(rowCount! < applied / 2, "The messages have shared transactions.");
 });
 
 test("processInTransaction rejects for dropped work, and runs returned statements", async (t) => {
-  const { inbox, pool, effects } = await testInbox(t, strict);
+  const { inbox, pool, effects } = await testInbox(t);
   const run = (work: () => unknown) =>
     inTransaction(pool, (client) => inbox.processInTransaction(client, message("m"), work));
   await assert.rejects(
@@ -150,7 +136,7 @@ test("processInTransaction rejects for dropped work, and runs returned statement
 });
 
 test("correct handlers are not failed", async (t) => {
-  const { inbox, pool, effects, logged } = await testInbox(t, strict);
+  const { inbox, pool, effects, logged } = await testInbox(t);
   const atModuleLevel = [sql`select 1`, retryIn(5), quarantine("never")] as const;
   let cache: readonly BuiltStatement[] | undefined;
   const correct: Readonly<Record<string, MessageHandler>> = {
@@ -197,7 +183,7 @@ test("correct handlers are not failed", async (t) => {
 });
 
 test("a handler is not blamed for what others build while it waits", async (t) => {
-  const { inbox, effects } = await testInbox(t, strict);
+  const { inbox, effects } = await testInbox(t);
   const [began, built, ended] = [gate(), gate(), gate()];
   let calls = 0;
   const first = inbox.process(message("first"), async ({ id }) => {
@@ -251,21 +237,17 @@ const unrun: Readonly<Record<string, MessageHandler>> = {
   },
 };
 
-test("a declared consumer fails a handler that returns SQL which would not run, and other inboxes warn once", async (t) => {
-  const { inbox, inboxWith, effects, logged } = await testInbox(t);
-  const declaredInbox = inboxWith(strict);
+test("a route fails a handler that returns SQL which would not run", async (t) => {
+  const { inbox, effects } = await testInbox(t);
   for (const [name, handler] of Object.entries(unrun)) {
-    const { settle, error } = await declaredInbox.process(message(name), handler);
+    const { settle, error } = await inbox.process(message(name), handler);
     assert.deepEqual([settle, codeOf(error)], ["retry", "dropped-work"], name);
   }
   assert.deepEqual(await effects(), {});
-  for (const [name, handler] of Object.entries(unrun))
-    assert.equal((await inbox.process(message(`old ${name}`), handler)).outcome, "applied");
-  assert.equal(logged.filter((line) => /does not run.*count as applied/.test(line)).length, 1);
 });
 
-test("a declared consumer fails a handler that returns a function", async (t) => {
-  const { inbox } = await testInbox(t, strict);
+test("a route fails a handler that returns a function", async (t) => {
+  const { inbox } = await testInbox(t);
   const { error } = await inbox.process(
     message("a"),
     ({ id }) =>
@@ -275,8 +257,8 @@ test("a declared consumer fails a handler that returns a function", async (t) =>
   assert.equal(codeOf(error), "dropped-work");
 });
 
-test("a declared consumer fails a handler that returns an error", async (t) => {
-  const { inbox } = await testInbox(t, strict);
+test("a route fails a handler that returns an error", async (t) => {
+  const { inbox } = await testInbox(t);
   for (const [n, result] of [
     new PermanentError("no account"),
     new Error("no"),
@@ -288,19 +270,8 @@ test("a declared consumer fails a handler that returns an error", async (t) => {
   }
 });
 
-test("an inbox that is not declared applies a returned function or error, and warns once of each", async (t) => {
-  const { inbox, logged } = await testInbox(t);
-  const results = [[() => 1], new PermanentError("no account"), () => 1, new PermanentError("again")];
-  for (const [n, result] of results.entries())
-    assert.equal((await inbox.process(message(`m${n}`), () => result)).outcome, "applied");
-  assert.deepEqual(
-    logged.flatMap((text) => /returned an? (\w+)/.exec(text)?.[1] ?? []),
-    ["function", "error"],
-  );
-});
-
-test("a declared handler may return data that only resembles a statement", async (t) => {
-  const { inbox } = await testInbox(t, strict);
+test("a handler may return data that only resembles a statement", async (t) => {
+  const { inbox } = await testInbox(t);
   const read: MessageHandler = async (_, { tx }) => (await tx.query("select 'select a plan' as text")).rows;
   const memos = ["With thanks as always (Ann)", "Delete from my tab", "Update me and set a date", "Call me"];
   const results = [

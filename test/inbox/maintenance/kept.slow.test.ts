@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CreateQueueCommand } from "@aws-sdk/client-sqs";
 import type pg from "pg";
-import type { InboxOptions } from "../../../src/index.ts";
 import type { KafkaClient } from "../../../src/brokers/kafka/kafka-client.ts";
 import { kafka } from "../../../src/kafka.ts";
 import { reportKept as tellKafka } from "../../../src/brokers/kafka/kept.ts";
@@ -14,6 +13,7 @@ import { kafkaFacts } from "../../../src/retention.ts";
 import { sqs } from "../../../src/sqs.ts";
 import { listSource } from "../waiting/support.ts";
 import { setWindow } from "../../../src/store/retention/set-window.ts";
+import { formats } from "../../../src/index.ts";
 import { sqsServer } from "../../operate/retention/sqs-server.ts";
 import { clients, identity, testTopic } from "../../brokers/kafka/support.ts";
 import { testStream } from "../../brokers/nats/support.ts";
@@ -34,7 +34,7 @@ async function daysOf(pool: pg.Pool, consumer: string): Promise<number | null | 
 test("ids are kept for 30 days, or as long as a broker can deliver their messages again", async (t) => {
   const { pool, inboxWith, logged } = await testInbox(t);
   const queue = { name: "sqs:orders", kind: "queue", retentionMs: 14 * day } as const;
-  const cases: readonly [readonly Kept[], number | null, RegExp | undefined, InboxOptions["retention"]?][] = [
+  const cases: readonly [readonly Kept[], number | null, RegExp | undefined, string?][] = [
     [[], 30, undefined],
     [[queue], 30, undefined],
     [[queue], 15, /for 15d, because messages of sqs:orders can come again for so long/, "7d"],
@@ -94,7 +94,7 @@ test("SQS tells by itself how long its queue keeps messages", async (t) => {
     new CreateQueueCommand({ QueueName: "kept", Attributes: { MessageRetentionPeriod: String(4 * 86_400) } }),
   );
   const run = inboxWith({ retention: "1d" }).run(
-    sqs({ client, queueUrl: QueueUrl!, producer: "shop" }),
+    sqs({ client, queueUrl: QueueUrl!, identity: formats.sqs({ producer: "shop" }) }),
     recordEffect,
   );
   await until(async () => (await daysOf(pool, "accounting")) === 5);
@@ -133,7 +133,10 @@ test("JetStream tells by itself what its stream keeps", async (t) => {
   if (at === undefined) return;
   const { inbox, logged } = await testInbox(t);
   const { stream, consumer, jetstream } = at;
-  const run = inbox.run(nats({ stream, consumer, jetstream, producer: "shop" }), recordEffect);
+  const run = inbox.run(
+    nats({ stream, consumer, jetstream, identity: formats.nats({ producer: "shop" }) }),
+    recordEffect,
+  );
   await until(async () => logged.some((line) => line.includes(`nats:${stream} keeps messages forever`)));
   await run.stop();
 });

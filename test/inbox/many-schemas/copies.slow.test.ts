@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { createInbox, postgres, sql } from "../../../src/index.ts";
+import { postgres, sql } from "../../../src/index.ts";
 import type { MessageHandler } from "../../../src/inbox/handler.ts";
 import { createMessage } from "../../../src/message/create-message.ts";
 import type { Message, MessageInput } from "../../../src/message/message.ts";
 import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
 import { addTenant, memoryBroker, payment, sumOf, tenantDatabase } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const book: MessageHandler = () => sql`update account set balance = balance + 1 where id = 'a0'`.expecting(1);
 const first = payment("a", "p1");
@@ -22,7 +23,7 @@ async function setUp(t: TestContext) {
   /** Lets a run keep the messages in the schema inbox, one after another. */
   async function keep(messages: readonly MessageInput[], by: "json" | "bytes" = "json"): Promise<void> {
     const broker = memoryBroker();
-    await using _run = createInbox({ ...options, fingerprint: { by } }).run(broker.source, book);
+    await using _run = new TestRoute({ ...options, fingerprint: { by } }).run(broker.source, book);
     for (const message of messages) {
       broker.send([message]);
       await until(() => broker.left() === 0);
@@ -41,7 +42,7 @@ async function setUp(t: TestContext) {
       if (/handOver|takeAll/.test(new Error().stack!)) broker.send(copies.splice(0));
       return notesOf!.call(this);
     });
-    await using _run = createInbox(options).run(broker.source, book);
+    await using _run = new TestRoute(options).run(broker.source, book);
     await until(() => copies.length === 0 && broker.left() === 0);
     await until(async () => (await count("inbox.waiting where state in ('ready', 'scheduled')")) === 0);
   }
@@ -66,7 +67,7 @@ test("a copy with another payload goes to quarantine if it comes while the kept 
 
 test("a message that a caller stored is applied once if a copy comes while it is handed over", async (t) => {
   const { pool, options, bringBack } = await setUp(t);
-  await createInbox(options).accept(first, { source: "memory" });
+  await new TestRoute(options).accept(first);
   await bringBack(first);
   assert.equal(await sumOf(pool, "a"), 1);
 });
@@ -89,16 +90,16 @@ for (const way of ["run", "accept"] as const)
     await addTenant(pool, "a");
     // Another store, because a store remembers which schemas exist.
     const store = postgres(pool, { schema: () => "tenant_a", schemas: "tenant_*" });
-    assert.equal((await createInbox({ ...options, store }).process(first, book)).outcome, "applied");
+    assert.equal((await new TestRoute({ ...options, store }).process(first, book)).outcome, "applied");
     await pool.query("alter schema tenant_a rename to away");
     const other = { ...first, payload: "{}" };
     const copies = [other, first];
     if (way === "run") await keep(copies);
-    else await createInbox(options).accept(copies, { source: "memory" });
+    else await new TestRoute(options).accept(copies);
     assert.equal(await count("inbox.waiting where last_error like '%may have applied either payload%'"), 1);
 
     await pool.query("alter schema away rename to tenant_a");
-    await using _run = createInbox(options).run(memoryBroker().source, book);
+    await using _run = new TestRoute(options).run(memoryBroker().source, book);
     await until(async () => (await count("inbox.waiting where state <> 'quarantined'")) === 0);
     const { rows } = await pool.query(
       "select last_code, encode(payload, 'escape') as payload from tenant_a.waiting",
@@ -109,7 +110,7 @@ for (const way of ["run", "accept"] as const)
 
 test("a conflict that process meets in the schema inbox does not say which payload was applied", async (t) => {
   const { options, count } = await setUp(t);
-  const inbox = createInbox(options);
+  const inbox = new TestRoute(options);
   await inbox.accept(first);
   assert.equal((await inbox.process({ ...first, payload: "{}" }, book)).outcome, "conflict");
   assert.equal(await count("inbox.waiting where last_error like '%may have applied either payload%'"), 1);
@@ -118,7 +119,7 @@ test("a conflict that process meets in the schema inbox does not say which paylo
 test("a missing schema stays in the health while another message is being kept", async (t) => {
   const { pool, options, count } = await setUp(t);
   const broker = memoryBroker();
-  await using run = createInbox(options).run(broker.source, book);
+  await using run = new TestRoute(options).run(broker.source, book);
   broker.send([first]);
   const status = async (): Promise<string | undefined> => (await run.health()).schemas?.["tenant_a"];
   await until(async () => broker.left() === 0 && (await status()) === "store-away");

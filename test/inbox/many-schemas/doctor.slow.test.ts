@@ -15,17 +15,18 @@ import { DeclaredModule } from "../../../src/cli/loader/load-consumer.ts";
 import { query } from "../../../src/store/connection.ts";
 import { stuckChecks } from "../../../src/doctor/stuck-checks.ts";
 import { detourName } from "../../../src/store/many-schemas/detour-name.ts";
-import { createInbox, defineConsumer, postgres, quarantine } from "../../../src/index.ts";
+import { defineConsumer, postgres, quarantine } from "../../../src/index.ts";
 import { runHere } from "../../cli/in-process.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { testUrl } from "../../support/postgres.ts";
 import { lockTenant, payment, tenantDatabase } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 test("doctor and status report a locked schema, and go on with the others", async (t) => {
   const { url, pool } = await tenantDatabase(t, ["a", "b"]);
   const store = postgres(pool, { schema: "tenant_b" });
-  const inbox = createInbox({ store, consumer: "accounting", logger: keepLog().logger });
+  const inbox = new TestRoute({ store, consumer: "accounting", logger: keepLog().logger });
   await inbox.process(payment("b", "m1"), () => quarantine("no such account"));
   const alerts: string[] = [];
   const webhook = createServer((request, response) => {

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { createInbox, postgres, sql } from "../../../src/index.ts";
+import { postgres, sql } from "../../../src/index.ts";
 import { detourName } from "../../../src/store/many-schemas/detour-name.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { testPool } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
 import { addTenant, memoryBroker, payment, sumOf, tenantDatabase } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const tenants = ["a", "b"];
 /** Hand-overs that fill the pool move about one message a second, so they do not move these before `until` gives up. */
@@ -19,7 +20,7 @@ async function shop(t: TestContext, existing: readonly string[], connections: nu
   const { url, pool } = await tenantDatabase(t, existing);
   const small = await testPool(t, { url, max: connections });
   const store = postgres(small, { schema: ({ tenant }) => `tenant_${tenant}`, schemas: "tenant_*" });
-  const inboxOf = (consumer: string) => createInbox({ store, consumer, logger: keepLog().logger });
+  const inboxOf = (consumer: string) => new TestRoute({ store, consumer, logger: keepLog().logger });
   async function applyAll(consumers: readonly string[]): Promise<void> {
     const runs = consumers.map((consumer) =>
       inboxOf(consumer).run(memoryBroker().source, async ({ key }, { tx }) => {
@@ -41,11 +42,11 @@ for (const [connections, consumers] of [
     const { pool, applyAll } = await shop(t, tenants, connections);
     for (const consumer of consumers)
       for (const tenant of tenants) {
-        const kept = createInbox({
+        const kept = new TestRoute({
           store: postgres(pool),
           consumer: detourName(consumer, `tenant_${tenant}`),
         });
-        await kept.accept(paymentsOf(tenant), { source: "memory" });
+        await kept.accept(paymentsOf(tenant));
       }
     await applyAll(consumers);
   });

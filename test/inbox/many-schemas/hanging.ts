@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import type pg from "pg";
-import { createInbox, postgres } from "../../../src/index.ts";
+import { postgres, sent } from "../../../src/index.ts";
 import { createRelay } from "../../../src/relay/create-relay.ts";
 import { query } from "../../../src/store/connection.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { inTime, until } from "../../support/wait.ts";
 import { memoryBroker, payment, sumOf } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 export interface Hang {
   /** The pool of the consumer and the relay. */
@@ -25,7 +26,7 @@ export async function survivesHang(t: Scope, { pool, healthy, busy, idle, hang }
   const { logger } = keepLog();
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
   const broker = memoryBroker();
-  const run = createInbox({ store, consumer: "accounting", logger }).run(
+  const run = new TestRoute({ store, consumer: "accounting", logger }).run(
     broker.source,
     async ({ tenant, id }, { tx, outbox }) => {
       await tx.query("update account set balance = balance + 1 where id = 'a0'");
@@ -33,13 +34,17 @@ export async function survivesHang(t: Scope, { pool, healthy, busy, idle, hang }
     },
   );
   onTestEnd(t, async () => void (await run.stop()));
-  const sent = new Set<string | null>();
-  const relay = createRelay({ store, logger, destinations: { mail: (one) => void sent.add(one.text()) } });
+  const mailed = new Set<string | null>();
+  const relay = createRelay({
+    store,
+    logger,
+    destinations: { mail: (one) => (mailed.add(one.text()), sent()) },
+  });
   await relay.start();
   onTestEnd(t, () => relay.stop());
   const tenants = [...busy, healthy];
   broker.send(tenants.map((tenant) => payment(tenant, "before")));
-  await until(() => sent.size === tenants.length);
+  await until(() => mailed.size === tenants.length);
 
   const resume = await hang();
   onTestEnd(t, resume);
@@ -50,7 +55,7 @@ export async function survivesHang(t: Scope, { pool, healthy, busy, idle, hang }
   broker.send(tenants.map((tenant) => payment(tenant, "during")));
   const ends = await inTime("the statements end", Promise.allSettled(unlimited));
   assert.deepEqual(new Set(ends.map(({ status }) => status)), new Set(["rejected"]));
-  await until(() => sent.has(`${healthy} during`) && broker.left() === 0);
+  await until(() => mailed.has(`${healthy} during`) && broker.left() === 0);
   const away = [...busy, ...idle].map((tenant) => `tenant_${tenant}`);
   await until(
     async () => (await run.health()).schemas ?? {},
@@ -59,7 +64,7 @@ export async function survivesHang(t: Scope, { pool, healthy, busy, idle, hang }
   await until(() => /does not answer/.test(relay.health()["mail"]!.lastError ?? ""));
 
   await resume();
-  await until(() => sent.size === 2 * tenants.length);
+  await until(() => mailed.size === 2 * tenants.length);
   for (const tenant of tenants) assert.equal(await sumOf(pool, tenant), 2);
   await until(async () => Object.keys((await run.health()).schemas ?? {}).length === 0);
   await until(() => relay.health()["mail"]!.state === "open");

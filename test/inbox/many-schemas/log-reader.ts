@@ -2,7 +2,7 @@
 // kills itself that many packets after the first message reached its handler.
 import { Socket } from "node:net";
 import pg from "pg";
-import { createInbox, postgres, sql } from "../../../src/index.ts";
+import { defineConsumer, sql, type MessageHandler } from "../../../src/index.ts";
 import { memoryBroker, payment } from "./support.ts";
 
 const [url = "", from = "", to = "", step = ""] = process.argv.slice(2);
@@ -16,30 +16,30 @@ Socket.prototype.write = function (this: Socket, ...args: unknown[]) {
 
 const pool = new pg.Pool({ connectionString: url, pipeline: true, max: 8 });
 pool.on("error", () => undefined);
-const inbox = createInbox({
-  store: postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` }),
-  consumer: "accounting",
+const handler: MessageHandler = (message) => {
+  if (left === Infinity && step !== "0") left = Number(step);
+  return sql`insert into arrival (number) values (${Number(message.id)})`;
+};
+const consumer = defineConsumer({
+  name: "accounting",
+  pool,
+  schema: ({ tenant }) => `tenant_${tenant}`,
   retry: { delayMs: 50 },
+  workerLeaseMs: 1_000,
+  routes: { events: { handler, transactions: "auto" } },
 });
 const broker = memoryBroker();
 const settled = new Set<number>();
-const run = inbox.run(
-  {
-    ...broker.source,
-    async settle(settlements) {
-      await broker.source.settle(settlements);
-      for (const [{ received }, { kind }] of settlements)
-        if (kind === "ack" && "id" in received) settled.add(Number(received.id));
-      while (settled.has(offset)) offset++;
-      process.send?.(offset);
-    },
+const run = await consumer.route("events").run(() => ({
+  ...broker.source,
+  async settle(settlements) {
+    await broker.source.settle(settlements);
+    for (const [{ received }, { kind }] of settlements)
+      if (kind === "ack" && "id" in received) settled.add(Number(received.id));
+    while (settled.has(offset)) offset++;
+    process.send?.(offset);
   },
-  (message) => {
-    if (left === Infinity && step !== "0") left = Number(step);
-    return sql`insert into arrival (number) values (${Number(message.id)})`;
-  },
-  { workerLeaseMs: 1_000 },
-);
+}));
 broker.send(
   Array.from({ length: Number(to) - offset }, (_, i) =>
     payment("a", String(offset + i), `a${(offset + i) % 4}`),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox, postgres, quarantine } from "../../../src/index.ts";
+import { postgres, quarantine } from "../../../src/index.ts";
 import { inboxConsole } from "../../../src/console.ts";
 import { sent, type Effect } from "../../../src/relay.ts";
 import { createRelay } from "../../../src/relay/create-relay.ts";
@@ -8,12 +8,13 @@ import { runHere } from "../../cli/in-process.ts";
 import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
 import { addTenant, payment, tenantDatabase } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 test("one relay sends the effects of all schemas, also of those that are new", async (t) => {
   const { pool } = await tenantDatabase(t, ["a", "b"]);
   const { logger } = keepLog();
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
-  const inbox = createInbox({ store, consumer: "accounting", logger });
+  const inbox = new TestRoute({ store, consumer: "accounting", logger });
   const ask = async (tenant: string, id: string): Promise<void> => {
     const { outcome } = await inbox.process(payment(tenant, id), (_, { outbox }) => {
       outbox.send({ destination: "mail", payload: `${tenant} ${id}` });
@@ -62,7 +63,7 @@ test("a command runs for each schema, goes on after a failure, and sums up", asy
   const inbox = async (...args: string[]) => runHere(args, { env: { DATABASE_URL: url } });
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
   const { logger } = keepLog();
-  const own = createInbox({ store, consumer: "accounting", logger });
+  const own = new TestRoute({ store, consumer: "accounting", logger });
   await own.process(payment("b", "m1"), () => quarantine("no such account"));
 
   const status = await inbox("status", "--schema", "tenant_*", "--json");
@@ -100,7 +101,7 @@ test("the console lists the schemas, those that need attention first, and shows 
   const { pool } = await tenantDatabase(t, ["a", "b"]);
   const { logger } = keepLog();
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
-  const inbox = createInbox({ store, consumer: "accounting", logger });
+  const inbox = new TestRoute({ store, consumer: "accounting", logger });
   await inbox.process(payment("b", "m1"), () => quarantine("no such account"));
   const answer = inboxConsole({
     store,

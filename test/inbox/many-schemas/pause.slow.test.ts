@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createAdmin, createInbox, postgres } from "../../../src/index.ts";
+import { createAdmin, postgres } from "../../../src/index.ts";
 import { listFailing } from "../../../src/store/stuck/failing.ts";
 import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
 import { payment, tenantDatabase } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 test("a pause in the schema inbox keeps a tenant's messages from being stuck, but not those of a separate inbox", async (t) => {
   const { pool } = await tenantDatabase(t, ["a", "b", "own"]);
@@ -14,8 +15,8 @@ test("a pause in the schema inbox keeps a tenant's messages from being stuck, bu
     retry: { delayMs: 3_600_000, maxDelayMs: 3_600_000 },
   };
   const stores = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}`, schemas: "tenant_a,tenant_b" });
-  const many = createInbox({ ...options, store: stores });
-  const separate = createInbox({ ...options, store: stores.storeOf("tenant_own") });
+  const many = new TestRoute({ ...options, store: stores });
+  const separate = new TestRoute({ ...options, store: stores.storeOf("tenant_own") });
   const fail = (): never => assert.fail("no rates");
   await many.accept(payment("a", "stored"));
   await many.process(payment("b", "called"), fail);
@@ -46,7 +47,7 @@ for (const pausedIn of ["inbox", "tenant_a"])
     const [home, decider] = [postgres(pool), { by: "ann", why: "a test" }];
     const names = ["accounting@elsewhere", "accounting@tenant_a", "stock@tenant_a"];
     for (const consumer of [...names, "accounting"])
-      await createInbox({
+      await new TestRoute({
         store: consumer === "accounting" ? postgres(pool, { schema: pausedIn }) : home,
         consumer,
       }).accept(payment("a", "kept"));
@@ -71,7 +72,7 @@ for (const pausedIn of ["inbox", "tenant_a"])
 test("what is kept for a locked schema is stuck, and the question does not wait for the lock", async (t) => {
   const { pool } = await tenantDatabase(t, ["a"]);
   const store = postgres(pool);
-  await createInbox({ store, consumer: "accounting@tenant_a" }).accept(payment("a", "kept"));
+  await new TestRoute({ store, consumer: "accounting@tenant_a" }).accept(payment("a", "kept"));
   const locker = await pool.connect();
   await locker.query("begin; lock tenant_a.decision");
   const stuck = await createAdmin({ store })

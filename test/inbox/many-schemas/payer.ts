@@ -1,6 +1,6 @@
 // A process that applies 10 payments to each tenant, in an order of its own. With "hangs", one of the handlers never ends.
 import pg from "pg";
-import { createInbox, postgres, sql } from "../../../src/index.ts";
+import { defineConsumer, sql, type MessageHandler } from "../../../src/index.ts";
 import { memoryBroker, payment } from "./support.ts";
 
 const [url = "", count = "", hangs = ""] = process.argv.slice(2);
@@ -13,27 +13,28 @@ const payments = tenants
   .sort((a, b) => a.at - b.at)
   .map(({ message }) => message);
 
-const inbox = createInbox({
-  store: postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` }),
-  consumer: "accounting",
+const pay: MessageHandler = async (message) => {
+  if (hangs !== "" && message.id === "p7") {
+    process.send?.("hangs");
+    await new Promise(() => undefined);
+  }
+  const { account } = message.json() as { account: string };
+  return sql`update account set balance = balance + 1 where id = ${account}`.expecting(1);
+};
+const consumer = defineConsumer({
+  name: "accounting",
+  pool,
+  schema: ({ tenant }) => `tenant_${tenant}`,
   retry: { delayMs: 50 },
+  workerLeaseMs: 1_000,
+  routes: { events: { handler: pay } },
 });
 const broker = memoryBroker();
-const run = inbox.run(
-  broker.source,
-  async (message) => {
-    if (hangs !== "" && message.id === "p7") {
-      process.send?.("hangs");
-      await new Promise(() => undefined);
-    }
-    const { account } = message.json() as { account: string };
-    return sql`update account set balance = balance + 1 where id = ${account}`.expecting(1);
-  },
-  { workerLeaseMs: 1_000 },
-);
+const run = await consumer.route("events").run(() => broker.source);
 broker.send(payments);
 broker.end();
 const { outcomes } = await run.finished;
+await consumer.close();
 await pool.end();
 if (outcomes.rejected > 0) throw new Error(`${outcomes.rejected} messages were rejected`);
 process.disconnect?.();

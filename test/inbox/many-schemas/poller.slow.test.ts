@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { createAdmin, createInbox, postgres, retryIn } from "../../../src/index.ts";
+import { createAdmin, postgres, retryIn } from "../../../src/index.ts";
 import { Poller, type PollerParts } from "../../../src/queue/poller.ts";
 import { again, sent, type Effect } from "../../../src/relay.ts";
 import { createRelay } from "../../../src/relay/create-relay.ts";
@@ -12,6 +12,7 @@ import { keepLog } from "../../support/log.ts";
 import { testPool } from "../../support/postgres.ts";
 import { inTime, until } from "../../support/wait.ts";
 import { addTenant, lockTenant, memoryBroker, payment, tenantDatabase } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const consumer = "accounting";
 const hourMs = 3_600_000;
@@ -22,7 +23,7 @@ async function setUp(t: TestContext, tenants: readonly string[]) {
   const store = postgres(pool, { schema });
   const { logger, logged } = keepLog();
   const retry = { delayMs: hourMs, maxDelayMs: hourMs };
-  const newInbox = () => createInbox({ store, consumer, logger, retry });
+  const newInbox = () => new TestRoute({ store, consumer, logger, retry });
   const poll = (parts: Pick<PollerParts, "scanMs" | "visit"> & Partial<PollerParts>) => {
     const stopping = new AbortController();
     const usual = { stores: store, queues: [consumer], begin: () => undefined, failed: () => undefined };
@@ -87,13 +88,13 @@ test("a run takes from the queue of a schema only if something waits there", asy
     },
   });
   const broker = memoryBroker();
-  const run = createInbox({ store: { ...store, storeOf }, consumer, logger }).run(broker.source, () => []);
+  const run = new TestRoute({ store: { ...store, storeOf }, consumer, logger }).run(broker.source, () => []);
   onTestEnd(t, async () => void (await run.stop()));
   broker.send([payment("a", "m")]);
   // The counts are written when the worker of the schema has ended.
   await until(async () => (await pool.query("select from tenant_a.tally")).rowCount !== 0);
   assert.equal(takes, 0);
-  await newInbox().accept(payment("a", "stored"), { source: broker.source.name });
+  await newInbox().accept(payment("a", "stored"));
   await until(() => run.stats().pending.outcomes.applied === 1);
   assert.ok(takes > 0);
 });
@@ -176,7 +177,7 @@ test("a relay sends the effects of a schema that was dropped and created again",
       outbox.send({ destination: "mail", payload: id });
     });
   const calls: (string | null)[] = [];
-  const mail = (effect: Effect) => void calls.push(effect.text());
+  const mail = (effect: Effect) => (calls.push(effect.text()), sent());
   const relay = createRelay({ store, logger, destinations: { mail } });
   await ask("before");
   await relay.start();
@@ -239,7 +240,7 @@ test("a connection is replaced when it has sent very many different statements t
 test("a relay that cannot look at a schema from its start is paused until it can", async (t) => {
   const { pool, store, logger } = await setUp(t, ["a"]);
   await pool.query("alter table tenant_a.slot rename to former_slot");
-  const relay = createRelay({ store, logger, destinations: { mail: () => undefined } });
+  const relay = createRelay({ store, logger, destinations: { mail: () => sent() } });
   await relay.start();
   onTestEnd(t, () => relay.stop());
   await until(() => relay.health()["mail"]!.state === "paused");

@@ -1,16 +1,10 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import {
-  createAdmin,
-  createInbox,
-  idempotent,
-  postgres,
-  quarantine,
-  type MessageHandler,
-} from "../../../src/index.ts";
+import { createAdmin, idempotent, postgres, quarantine, type MessageHandler } from "../../../src/index.ts";
 import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
 import { lockTenant, payment, tenantDatabase } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const decider = { by: "ann", why: "another payment" };
 const first = payment("a", "p1");
@@ -25,10 +19,10 @@ async function twoEntries(
   const { pool } = await tenantDatabase(t, ["a", "b"]);
   const { logger } = keepLog();
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}`, schemas: "tenant_*" });
-  const inbox = createInbox({ store, consumer: "accounting", logger });
+  const inbox = new TestRoute({ store, consumer: "accounting", logger });
   for (const payload of [first.payload, laterPayload]) await inbox.process({ ...first, payload }, handler);
   await until(async () => (await pool.query("select from inbox.schema_pattern")).rowCount);
-  const kept = createInbox({ store: postgres(pool), consumer: name, protect: idempotent(), logger });
+  const kept = new TestRoute({ store: postgres(pool), consumer: name, protect: idempotent(), logger });
   for (const payload of [first.payload, "{}"]) await kept.accept({ ...first, payload });
   const repairIn = async (schema: string, id: string): Promise<string> => {
     const admin = createAdmin({ store: postgres(pool, { schema }) });

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox, postgres, sql, type MessageHandler, type Run } from "../../../src/index.ts";
+import { postgres, sql, type MessageHandler, type Run } from "../../../src/index.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { inTime, until } from "../../support/wait.ts";
 import { addTenant, lockTenant, memoryBroker, payment, sumOf, tenantDatabase } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 /** Names no schema: the transaction finds the tenant's own table. */
 const pay: MessageHandler = (message) => {
@@ -20,7 +21,7 @@ test("one consumer serves many schemas, and applies each message once in its own
   // The second run is another process: it knows nothing of the first.
   for (const _ of [1, 2]) {
     const broker = memoryBroker();
-    const inbox = createInbox({ store, consumer: "accounting", logger });
+    const inbox = new TestRoute({ store, consumer: "accounting", logger, transactions: "auto" });
     const run = inbox.run(broker.source, pay);
     broker.send([...messages, ...messages]);
     broker.end();
@@ -28,7 +29,7 @@ test("one consumer serves many schemas, and applies each message once in its own
     assert.equal(outcomes.applied + outcomes.duplicate, 600);
     for (const tenant of "abc") assert.equal(await sumOf(pool, tenant), 100);
   }
-  const inbox = createInbox({ store, consumer: "accounting", logger });
+  const inbox = new TestRoute({ store, consumer: "accounting", logger });
   const again = await inbox.processBatch(
     [payment("a", "m0"), payment("b", "m0"), payment("b", "m1", "a1")],
     pay,
@@ -47,7 +48,7 @@ test("a schema that is away stops only its own messages, and gets them in order 
   const { logger, logged } = keepLog();
   const broker = memoryBroker();
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
-  const inbox = createInbox({ store, consumer: "accounting", logger });
+  const inbox = new TestRoute({ store, consumer: "accounting", logger });
   await pool.query(
     "create table tenant_b.arrival (position bigint generated always as identity, number int)",
   );
@@ -108,7 +109,7 @@ test("a schema does not call messages lost that its source reads again after a f
   const { pool } = await tenantDatabase(t, ["a"]);
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
   const broker = memoryBroker();
-  const inbox = createInbox({ store, consumer: "accounting", logger: keepLog().logger });
+  const inbox = new TestRoute({ store, consumer: "accounting", logger: keepLog().logger });
   const run = inbox.run({ ...broker.source, readAgain: () => [] }, pay);
   t.after(() => run.stop());
   broker.send([payment("a", "m0")]);
@@ -125,7 +126,7 @@ test("messages for a schema that does not exist yet wait for it, and those witho
   const { logger } = keepLog();
   const broker = memoryBroker();
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
-  const inbox = createInbox({
+  const inbox = new TestRoute({
     store,
     consumer: "accounting",
     logger,
@@ -160,7 +161,7 @@ test("a run ends in time although a schema hangs, and loses nothing that it had 
   const broker = memoryBroker();
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
   const begin = (): Run => {
-    const inbox = createInbox({ store, consumer: "accounting", logger });
+    const inbox = new TestRoute({ store, consumer: "accounting", logger });
     const run = inbox.run(broker.source, pay, { stopTimeoutMs: 200 });
     onTestEnd(t, async () => void (await run.stop()));
     return run;
@@ -188,17 +189,17 @@ test("a run ends in time although a schema hangs, and loses nothing that it had 
   assert.equal(await sumOf(pool, "b"), 3);
 });
 
-test("what an archive stores in a schema counts for its health", async (t) => {
+test("what a run stores first in a schema counts for its health", async (t) => {
   const { pool } = await tenantDatabase(t, ["a"]);
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
   const broker = memoryBroker();
-  const inbox = createInbox({ store, consumer: "archive", logger: keepLog().logger });
-  await using archive = inbox.acceptFrom(broker.source);
+  const inbox = new TestRoute({ store, consumer: "accounting", logger: keepLog().logger });
+  await using run = inbox.run(broker.source, pay, { mode: "store-first" });
   // The last three are conflicts.
   for (const account of ["a0", "a1", "a2", "a3"]) {
     broker.send([payment("a", "m", account)]);
     await until(() => broker.left() === 0);
   }
-  assert.equal(archive.stats().outcomes.conflict, 3);
-  assert.equal((await archive.health()).status, "ok");
+  assert.equal(run.stats().outcomes.conflict, 3);
+  assert.equal((await run.health()).status, "ok");
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox, postgres } from "../../../src/index.ts";
+import { postgres } from "../../../src/index.ts";
 import { errorToLog } from "../../../src/message/error-text.ts";
 import { driverFor } from "../../../src/store/drivers/detect.ts";
 import { findSilence } from "../../../src/store/many-schemas/find-silence.ts";
@@ -10,6 +10,7 @@ import { testPool } from "../../support/postgres.ts";
 import { inTime, until } from "../../support/wait.ts";
 import { survivesHang } from "./hanging.ts";
 import { lockTenant, payment, tenantDatabase } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 test("a schema that hangs gives the pool back, is named by health, and loses nothing", async (t) => {
   const { pool, url } = await tenantDatabase(t, ["a", "b"]);
@@ -28,7 +29,7 @@ test("a schema that hangs also gives back the connections of an ORM's own pool",
   const orm = await testPool(t, { url, max: 1 });
   const patient = { handlerTimeoutMs: 600_000, logger: keepLog().logger };
   let error: unknown;
-  const call = createInbox({ store, orm, consumer: "accounting", ...patient }).process(
+  const call = new TestRoute({ store, orm, consumer: "accounting", ...patient }).process(
     payment("a", "m"),
     async (_, { tx }) => {
       await tx.query("set local lock_timeout = 0");

@@ -1,9 +1,10 @@
 // A process that applies stored payments, and ends when none waits. The payment "deadly" kills it.
 import pg from "pg";
-import { createInbox, postgres, sql } from "../../../src/index.ts";
+import { postgres, sql } from "../../../src/index.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const pool = new pg.Pool({ connectionString: process.argv[2], max: 4 });
-const inbox = createInbox({
+const inbox = new TestRoute({
   store: postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}`, schemas: "tenant_*" }),
   consumer: "accounting",
 });

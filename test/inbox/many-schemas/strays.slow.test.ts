@@ -4,17 +4,18 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bundle } from "../../../scripts/bundle.ts";
-import { createAdmin, createInbox, postgres } from "../../../src/index.ts";
+import { createAdmin, postgres } from "../../../src/index.ts";
 import { activityHistory, recentActivity } from "../../../src/store/tally.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { inTime, until } from "../../support/wait.ts";
 import { addTenant, memoryBroker, payment, sumOf, tenantDatabase } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 test("messages that name no schema are counted, but do not make the consumer look failing in the schema inbox", async (t) => {
   const { pool } = await tenantDatabase(t, []);
   const store = postgres(pool, { schema: () => "", schemas: "tenant_*" });
-  const inbox = createInbox({ store, consumer: "accounting", logger: keepLog().logger });
+  const inbox = new TestRoute({ store, consumer: "accounting", logger: keepLog().logger });
   const broker = memoryBroker();
   broker.send(Array.from({ length: 12 }, (_, index) => payment("a", `p${index}`, `a${index}`)));
   const run = inbox.run(broker.source, () => undefined);
@@ -35,7 +36,7 @@ for (const restartMs of [0, 1_500])
   test(`messages that came before their schema all reach it, although one kills the process, which restarts after ${restartMs} ms`, async (t) => {
     const { url, pool } = await tenantDatabase(t, []);
     const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
-    const inbox = createInbox({ store, consumer: "accounting", logger: keepLog().logger });
+    const inbox = new TestRoute({ store, consumer: "accounting", logger: keepLog().logger });
     await inbox.accept(["p0", "deadly", "p2", "p3"].map((id, index) => payment("a", id, `a${index}`)));
     await addTenant(pool, "a");
     const program = await bundle(join(import.meta.dirname, "stray-payer.ts"));

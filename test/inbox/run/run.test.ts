@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { migrate, postgres, createInbox, type MessageHandler } from "../../../src/index.ts";
+import { migrate, postgres, type MessageHandler } from "../../../src/index.ts";
 import { receiveMessage } from "../../../src/message/create-message.ts";
 import type { Delivery, Intake, Settlement, Source } from "../../../src/inbox/source.ts";
 import { testPool } from "../../support/postgres.ts";
 import { ownServer } from "../../support/server.ts";
-import { testBothForms } from "../both-forms.ts";
+import { declaredInbox } from "../declared-inbox.ts";
 import { listen, gate, message, recordEffect, testInbox } from "../support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 /** A source that a test plays: it redelivers what is to be retried, and remembers every settlement. */
 function playedSource(
@@ -62,8 +63,8 @@ const settledOnce = (settled: Map<Delivery, Settlement[]>): void => {
   }
 };
 
-testBothForms("settles every delivery exactly once, whatever becomes of it", async (open) => {
-  const { inbox, effects } = await open();
+test("settles every delivery exactly once, whatever becomes of it", async (t) => {
+  const { inbox, effects } = await declaredInbox(t);
   const { source, settled, calls } = playedSource([
     message("m1"),
     message("m1"),
@@ -110,8 +111,8 @@ test("holds a source back when enough is in hand, by count and by bytes", async 
   }
 });
 
-testBothForms("stops: finishes what is begun, releases the rest, settles, then closes", async (open) => {
-  const { inboxWith, effects } = await open();
+test("stops: finishes what is begun, releases the rest, settles, then closes", async (t) => {
+  const { inboxWith, effects } = await declaredInbox(t);
   const inbox = inboxWith({ lanes: 1, maxBatch: 1 });
   const { source, settled, kinds, calls } = playedSource(
     Array.from({ length: 10 }, (_, i) => message(`m${i}`, { key: "k" })),
@@ -169,8 +170,8 @@ test("interrupts a handler that outlasts the stop's deadline, and counts no atte
   assert.deepEqual((await pool.query("select count(*)::int as n from attempt")).rows, [{ n: 0 }]);
 });
 
-testBothForms("goes on when a settlement fails: the redelivery is a duplicate", async (open) => {
-  const { inbox, effects, logged } = await open();
+test("goes on when a settlement fails: the redelivery is a duplicate", async (t) => {
+  const { inbox, effects, logged } = await declaredInbox(t);
   const played = playedSource([message("m1"), message("m2")]);
   const settle = played.source.settle.bind(played.source);
   let unheard: number | undefined;
@@ -225,7 +226,7 @@ test(
     await pool.query("create table applied (message_id text not null)");
     const states = listen(t, "store", "away");
     const processed = listen(t, "outcome", "away");
-    const inbox = createInbox({ store: postgres(pool), consumer: "away", lanes: 2, maxBatch: 5 });
+    const inbox = new TestRoute({ store: postgres(pool), consumer: "away", lanes: 2, maxBatch: 5 });
     const { source, settled } = playedSource(
       Array.from({ length: 200 }, (_, i) => message(`m${i}`, { key: `k${i % 9}` })),
     );

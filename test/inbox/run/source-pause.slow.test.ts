@@ -63,7 +63,7 @@ test('with order "block", a source resumes although its message is behind a stor
     stop: async () => undefined,
     close: async () => undefined,
   };
-  await inbox.accept(message("stored", { key: "k" }), { source: "memory" });
+  await inbox.accept(message("stored", { key: "k" }));
   const run = inbox.run(source, ({ id }) => (handled.push(id), retryIn(3_600_000)));
   onTestEnd(t, async () => void (await run.stop()));
   await until(() => handled.length > 0 && intake !== undefined);

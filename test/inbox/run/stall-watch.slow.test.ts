@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { createMessage, type Inbox, type Intake, type MessageHandler } from "../../../src/index.ts";
+import { createMessage, type Intake, type MessageHandler } from "../../../src/index.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { gate, until } from "../../support/wait.ts";
 import { message, testInbox } from "../support.ts";
+import type { TestRoute } from "../../support/route.ts";
 
 const stalledAfterMs = 3_000;
 /** This limit uses real time. On a busy machine, the default would end the slow handler before the stopped clock has moved enough. */
@@ -21,7 +22,7 @@ function stopClock(t: TestContext): typeof until {
 }
 
 /** A replica of a queue whose lag includes what is unacknowledged, as that of NATS does. */
-function replica(t: TestContext, inbox: Inbox, queue: { lag: number }, handler: MessageHandler) {
+function replica(t: TestContext, inbox: TestRoute, queue: { lag: number }, handler: MessageHandler) {
   let intake: Intake | undefined;
   const done = (): Promise<void> => Promise.resolve();
   const run = inbox.run(

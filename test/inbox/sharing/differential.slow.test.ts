@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type pg from "pg";
-import { httpReceiver } from "../../../src/http.ts";
-import { statement, type Inbox, type MessageHandler } from "../../../src/index.ts";
+import { statement, type MessageHandler } from "../../../src/index.ts";
 import type { MessageInput } from "../../../src/message/message.ts";
 import { groupBy } from "../../../src/util/group-by.ts";
 import { testPool } from "../../support/postgres.ts";
@@ -12,6 +11,7 @@ import { runOf } from "../memory-run.ts";
 import { listen, message, testInbox } from "../support.ts";
 import { byKey, ordered, plain, reset, tables, unordered, views } from "./differential-steps.ts";
 import type { Text, Tools } from "./differential-steps.ts";
+import type { TestRoute } from "../../support/route.ts";
 
 const all = { ...unordered, ...byKey, ...ordered };
 const styles = ["returned", "at once", "in turn"] as const;
@@ -80,7 +80,7 @@ function handlerFor(
 }
 
 interface Sending {
-  readonly inbox: Inbox;
+  readonly inbox: TestRoute;
   readonly handler: MessageHandler;
   readonly messages: readonly MessageInput[];
   /** The same messages for callers that work at the same time. Each sends its own in order. */
@@ -101,12 +101,7 @@ const ways: Record<string, (t: TestContext, sending: Sending) => Promise<unknown
       }),
     ),
   HTTP(_, { inbox, handler, shares }) {
-    const receiver = httpReceiver({
-      inbox,
-      handler,
-      identity: "cloudevents",
-      verify: () => true,
-    });
+    const receiver = inbox.open(handler).receiver();
     const headers = { "content-type": "application/cloudevents-batch+json" };
     const post = (events: readonly MessageInput[]): Promise<Response> => {
       const list = events.map(({ producer, id, key }) => ({
@@ -138,7 +133,13 @@ for (const [way, send] of Object.entries(ways)) {
     async (t) => {
       const consumer = `differential-${way}`;
       const retry = { maxAttempts: 1, maxOutageMs: 0 };
-      const { pool, schema, inboxWith } = await testInbox(t, { consumer, retry, order: "skip" });
+      const { pool, schema, inboxWith } = await testInbox(t, {
+        consumer,
+        retry,
+        order: "skip",
+        transactions: "auto",
+        ...(way === "HTTP" && { format: "cloudevents", webhook: { verify: () => true } }),
+      });
       const outside = await testPool(t, { schema });
       await pool.query(tables);
       const commits = listen(t, "committed", consumer);

@@ -8,7 +8,12 @@ import { listen, message, testInbox, type TestInbox } from "../support.ts";
 
 const count = 80;
 const odd = 60;
-const options = { lanes: 1, maxTransactionMs: 60_000, retry: { maxAttempts: 1 } };
+const options = {
+  transactions: "auto",
+  lanes: 1,
+  maxTransactionMs: 60_000,
+  retry: { maxAttempts: 1 },
+} as const;
 const messages = Array.from({ length: count }, (_, n) => message(`m${n}`, { key: "k", payload: String(n) }));
 
 const record = ({ id }: Message) => sql`insert into applied (message_id) values (${id})`;
@@ -72,7 +77,7 @@ test("a payload schema that reads the database sees all messages before its own"
   const validate = (value: unknown) =>
     value === odd ? committed(one).then((n) => ({ value: n })) : { value };
   const inbox = one.inboxWith({
-    payloadSchema: { "~standard": { version: 1, vendor: "test", validate } } as never,
+    validate: { "~standard": { version: 1, vendor: "test", validate } } as never,
   });
   const seen: unknown[] = [];
   await inbox.processBatch(messages, (given) => {

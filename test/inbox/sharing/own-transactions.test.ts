@@ -22,7 +22,7 @@ const readThenWrite: MessageHandler = async (given, context) => {
 };
 
 test("a handler that awaits tx.query has a transaction for each message, and health says how to share", async (t) => {
-  const one = await testInbox(t);
+  const one = await testInbox(t, { transactions: "auto" });
   const run = runOf(t, one.inbox, recordEffect);
   await run.deliver(many("a", 100));
   assert.equal(await transactions(one, "a"), 100);
@@ -35,7 +35,7 @@ test("a handler that awaits tx.query has a transaction for each message, and hea
 });
 
 test("plain statements share transactions until a migration adds a trigger, and not once after it", async (t) => {
-  const one = await testInbox(t, { lanes: 1, maxTransactionMs: 60_000 });
+  const one = await testInbox(t, { transactions: "auto", lanes: 1, maxTransactionMs: 60_000 });
   const run = runOf(t, one.inbox, returnEffect);
   await run.deliver(many("a", 100));
   assert.ok((await transactions(one, "a")) < 50);
@@ -183,7 +183,9 @@ test("a handler's role does not keep the inbox from its tables, and still holds 
     await tx.query("insert into account values ($1)", [given.json()]);
     outbox.send({ destination: "mail", json: {} });
     if (given.json() === 0) return "done";
-    return inbox.answers.keep(given, { request: "", status: 200, headers: {}, body: new Uint8Array() });
+    return inbox
+      .open(handler)
+      .engine.answers.keep(given, { request: "", status: 200, headers: {}, body: new Uint8Array() });
   };
   const [direct, stored] = many("a", 2);
   assert.equal((await inbox.process(direct!, handler)).outcome, "applied");

@@ -55,7 +55,12 @@ const cases: Record<string, [tables: string, text: string, values?: unknown[]]> 
 };
 
 const messages = Array.from({ length: count }, (_, n) => message(`m${n}`, { key: `k${n}` }));
-const options = { lanes: 1, maxTransactionMs: 60_000, retry: { maxAttempts: 1 } };
+const options = {
+  transactions: "auto",
+  lanes: 1,
+  maxTransactionMs: 60_000,
+  retry: { maxAttempts: 1 },
+} as const;
 
 test("the time of a shared transaction decides nothing", async (t) => {
   const { pool, inboxWith } = await testInbox(t, options);

@@ -23,6 +23,7 @@ async function meetTheApplication(
 ): Promise<void> {
   const { store, pool } = one;
   const inbox = one.inboxWith({
+    transactions: "auto",
     lanes: 2,
     maxTransactionMs: 60_000,
     retry: { maxAttempts: 1 },
@@ -116,6 +117,7 @@ test("statements wait for the holder of the write lock, and then keep their shor
 
 test("a single lane has nobody to wait for, and takes all messages at once", async (t) => {
   const { inbox, pool } = await testInbox(t, {
+    transactions: "auto",
     lanes: 1,
     maxTransactionMs: 60_000,
     limits: { slowStart: false },

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { HandlerBreaker } from "../../../src/inbox/breaker/handler-breaker.ts";
-import { byType, createAdmin, type MessageHandler } from "../../../src/index.ts";
+import { byType, createAdmin, defineConsumer, type MessageHandler } from "../../../src/index.ts";
 import { runOf } from "../memory-run.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 import { until } from "../../support/wait.ts";
 import { effectsInOrder, listSource } from "./support.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
+import { keepLog } from "../../support/log.ts";
 
 const messages = (name: string) =>
   Array.from({ length: 20 }, (_, i) => message(`${name}-${i}`, { key: `k${i}` }));
@@ -113,12 +115,15 @@ test("a missing column in one type of message is waited out while other failures
   assert.equal(breaker.takesAll, true);
 });
 
-test("a lone webhook uses up no attempts while another source fails on a missing table", async (t) => {
-  const { inbox, quarantined } = await testInbox(t);
-  const misfit: MessageHandler = (_, { tx }) => tx.query("select from renamed");
-  for (const one of messages("queue").slice(0, 3)) await inbox.process(one, misfit, { source: "queue" });
+test("a lone webhook uses up no attempts while another route fails on a missing table", async (t) => {
+  const { pool, schema, quarantined } = await testInbox(t);
+  const handler: MessageHandler = (_, { tx }) => tx.query("select from renamed");
+  const routes = { queue: { handler }, hooks: { handler } };
+  const consumer = defineConsumer({ name: "accounting", pool, schema, logger: keepLog().logger, routes });
+  onTestEnd(t, consumer.close);
+  for (const one of messages("queue").slice(0, 3)) await consumer.route("queue").process(one);
   for (let i = 0; i < 7; i++)
-    assert.equal((await inbox.process(message("hook"), misfit, { source: "http" })).outcome, "failed");
+    assert.equal((await consumer.route("hooks").process(message("hook"))).outcome, "failed");
   assert.deepEqual(await quarantined(), []);
 });
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type pg from "pg";
 import postgresJs from "postgres";
-import { createInbox, postgres, type Inbox } from "../../../src/index.ts";
+import { postgres } from "../../../src/index.ts";
 import { hint as sendHint, listen, channelOf } from "../../../src/store/queue/hints.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
@@ -11,9 +11,10 @@ import { pgbouncerPath, startPgbouncer } from "../../support/pgbouncer.ts";
 import { testPool } from "../../support/postgres.ts";
 import { requireOrSkip } from "../../support/require-or-skip.ts";
 import { until } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 /** Resolves when the worker hears hints. */
-async function heard(worker: ReturnType<Inbox["work"]>): Promise<void> {
+async function heard(worker: ReturnType<TestRoute["work"]>): Promise<void> {
   await untilTrue(() => worker.health().listening);
 }
 
@@ -44,7 +45,7 @@ for (const driver of ["pg", "postgres"] as const) {
     if (typeof own === "function") onTestEnd(t, () => own.end({ timeout: 1 }));
     const store = postgres(own, { schema });
     const hint = nextHint(t, (onHint) => listen(store, "accounting", onHint));
-    const elsewhere = createInbox({ store, consumer: "accounting", lanes: 2 });
+    const elsewhere = new TestRoute({ store, consumer: "accounting", lanes: 2 });
     const worker = elsewhere.work((received, { tx }) =>
       tx.query(`insert into ${schema}.applied (message_id) values ($1)`, [received.id]).then(() => undefined),
     );
@@ -105,9 +106,12 @@ test("behind a pooler that gives every transaction another connection a worker i
   if (!requireOrSkip(t, pgbouncerPath() !== undefined, "pgbouncer is not installed")) return;
   const { url, schema, store, pool, inbox } = await testInbox(t);
   const pooled = await testPool(t, { url: await startPgbouncer(t, url) });
-  const worker = createInbox({ store: postgres(pooled, { schema }), consumer: "accounting", lanes: 2 }).work(
-    (received, { tx }) =>
-      tx.query(`insert into ${schema}.applied (message_id) values ($1)`, [received.id]).then(() => undefined),
+  const worker = new TestRoute({
+    store: postgres(pooled, { schema }),
+    consumer: "accounting",
+    lanes: 2,
+  }).work((received, { tx }) =>
+    tx.query(`insert into ${schema}.applied (message_id) values ($1)`, [received.id]).then(() => undefined),
   );
   onTestEnd(t, async () => void (await worker.stop()));
   while ((await listeners(pool, schema)).length === 0) await new Promise(setImmediate);

@@ -3,14 +3,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import postgresJs from "postgres";
-import {
-  createInbox,
-  defineConsumer,
-  migrate,
-  postgres,
-  statement,
-  type MessageHandler,
-} from "../../../src/index.ts";
+import { defineConsumer, migrate, postgres, statement, type MessageHandler } from "../../../src/index.ts";
 import { openWitness } from "../../../src/store/witness.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
@@ -20,6 +13,7 @@ import { ownServer } from "../../support/server.ts";
 import { hideStrayRejection } from "../../support/stray-rejection.ts";
 import { until } from "../../support/wait.ts";
 import { listSource } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const endings: Readonly<Record<string, MessageHandler>> = {
   "outlasts idle_in_transaction_session_timeout": async (_, { tx, signal }) => {
@@ -79,7 +73,7 @@ for (const driver of ["pg", "postgres.js"] as const) {
     // After a lost connection it may wait for ever without (postgres 3.4.9).
     onTestEnd(t, () => sql.end({ timeout: 1 }));
     const retry = { delayMs: 50, maxAttempts: 2 };
-    const inbox = createInbox({
+    const inbox = new TestRoute({
       store: postgres(driver === "pg" ? pool : sql),
       consumer: "accounting",
       retry,
@@ -111,7 +105,7 @@ test("a message that crashes the server each time costs its slow neighbours no a
   const server = await ownServer(t, { log_min_messages: "fatal" });
   const pool = await testPool(t, { url: server.url, schema: "inbox" });
   await migrate(pool);
-  const inbox = createInbox({
+  const inbox = new TestRoute({
     store: postgres(pool),
     consumer: "accounting",
     retry: { delayMs: 50, maxAttempts: 3 },

@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { lookup } from "node:dns/promises";
 import { once } from "node:events";
 import { test } from "node:test";
-import { createInbox, migrate, postgres, retryIn } from "../../../src/index.ts";
+import { migrate, postgres, retryIn } from "../../../src/index.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 import { pendingView } from "../../support/pending-view.ts";
 import { testPool } from "../../support/postgres.ts";
 import { ownServer } from "../../support/server.ts";
 import { listSource, pendingStates, until } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const retry = {
   delayMs: 5,
@@ -64,10 +65,10 @@ test(
     await pool.query(
       "create table inbox.applied (message_id text not null, at timestamptz default clock_timestamp())",
     );
-    const inbox = createInbox({ store: postgres(pool), consumer: "accounting", retry, lanes: 2 });
+    const inbox = new TestRoute({ store: postgres(pool), consumer: "accounting", retry, lanes: 2 });
     const messages = Array.from({ length: 40 }, (_, i) => message(`m${i}`, { key: `k${i % 5}` }));
     // m30 has only its last attempt left. This inbox has no time limit, because 20 ms can pass while a failure is recorded.
-    const { attempts } = await createInbox({ store: postgres(pool), consumer: "accounting" }).process(
+    const { attempts } = await new TestRoute({ store: postgres(pool), consumer: "accounting" }).process(
       messages[30]!,
       () => Promise.reject(new Error("once")),
     );
@@ -111,7 +112,7 @@ test("a server that restarts again and again under handlers at work counts nothi
   const pool = await testPool(t, { url: server.url, schema: "inbox" });
   await migrate(pool);
   await pool.query("create table inbox.applied (message_id text not null)");
-  const inbox = createInbox({ store: postgres(pool), consumer: "accounting", retry, lanes: 4 });
+  const inbox = new TestRoute({ store: postgres(pool), consumer: "accounting", retry, lanes: 4 });
   const ids = Array.from({ length: 8 }, (_, i) => `m${i}`);
   let working: () => void = () => undefined;
   let restarts = 0;

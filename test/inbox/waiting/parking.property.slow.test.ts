@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { PermanentError, retryIn, type MessageHandler, type Work } from "../../../src/index.ts";
+import { PermanentError, retryIn, type MessageHandler } from "../../../src/index.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 import { effectsInOrder, listSource, until } from "./support.ts";
 import { decide } from "../../../src/store/quarantine/decide.ts";
@@ -22,7 +22,7 @@ const messages = fc.array(
 const play = fc.record({
   list: messages,
   // One way for all messages of a consumer: what is stored and not handled yet holds up nothing that is handled inline.
-  how: fc.constantFrom("inline", "stored", "accepted"),
+  how: fc.constantFrom("inline" as const, "store-first" as const, "accepted" as const),
   parts: fc.integer({ min: 1, max: 4 }),
   workers: fc.integer({ min: 1, max: 3 }),
   lanes: fc.integer({ min: 1, max: 3 }),
@@ -61,16 +61,15 @@ test(
               return undefined;
           }
         };
-        const running: Work[] = Array.from({ length: workers }, () => make().work(handler));
+        const running = Array.from({ length: workers }, () => make().work(handler));
         // The parts come one after another, as a producer sends them; workers are at it meanwhile.
         const inbox = make();
         const size = Math.ceil(given.length / parts);
         for (let from = 0; from < given.length; from += size) {
           const part = given.slice(from, from + size);
           if (how === "accepted") await inbox.accept(part);
-          else if (how === "stored") await inbox.acceptFrom(listSource(part)).finished;
           else {
-            const run = inbox.run(listSource(part), handler);
+            const run = inbox.run(listSource(part), handler, { mode: how });
             while (run.stats().deliveries < part.length || run.stats().inHand > 0)
               await new Promise((resolve) => setTimeout(resolve, 1));
             await run.stop();

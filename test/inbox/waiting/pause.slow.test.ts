@@ -3,10 +3,9 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { outcomeResponse } from "../../../src/webhooks/answer/outcome-response.ts";
 import { codeOf } from "../../../src/errors.ts";
-import { createAdmin, createInbox, postgres } from "../../../src/index.ts";
+import { createAdmin, postgres } from "../../../src/index.ts";
 import { Pause } from "../../../src/inbox/worker/pause.ts";
 import { createLog } from "../../../src/observe/log.ts";
-import { declared } from "../../../src/options/rules.ts";
 import { testDesk } from "../../cli/desk.ts";
 import { runOf } from "../memory-run.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
@@ -16,6 +15,7 @@ import { keepLog } from "../../support/log.ts";
 import { lengthenTimers } from "../../support/timers.ts";
 import { gate, inTime, until } from "../../support/wait.ts";
 import { effectsInOrder } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const ann = { by: "ann", why: "wrong rates" };
 
@@ -69,7 +69,7 @@ test("a pause holds for runs, new processes and callers, and loses nothing", asy
 test("a pause in the schema inbox holds for all schemas", async (t) => {
   const { pool } = await tenantDatabase(t, ["a"]);
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
-  const inbox = () => createInbox({ store, consumer: "accounting", logger: keepLog().logger });
+  const inbox = () => new TestRoute({ store, consumer: "accounting", logger: keepLog().logger });
   await inbox().process(payment("a", "before"), () => []);
   await createAdmin({ store: store.home }).pause("accounting", ann);
   assert.equal(codeOf((await inbox().process(payment("a", "m"), () => [])).error), "consumer-paused");
@@ -85,7 +85,7 @@ test("a pause in the schema inbox holds for all schemas", async (t) => {
 test("the messages of a paused schema are kept and acknowledged, while the others go on", async (t) => {
   const { pool } = await tenantDatabase(t, ["a", "b"]);
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
-  const inbox = () => createInbox({ store, consumer: "accounting", logger: keepLog().logger });
+  const inbox = () => new TestRoute({ store, consumer: "accounting", logger: keepLog().logger });
   await inbox().process(payment("a", "before"), () => []);
   const admin = createAdmin({ store: store.storeOf("tenant_a") });
   await admin.pause("accounting", ann);
@@ -101,7 +101,7 @@ test("the messages of a paused schema are kept and acknowledged, while the other
 
 test("inbox pause and inbox resume need a known consumer and a reason, and status tells of them", async (t) => {
   const { store, inbox } = await testDesk(t);
-  await createInbox({ store, consumer: "accounting" }).process(message("1"), () => []);
+  await new TestRoute({ store, consumer: "accounting" }).process(message("1"), () => []);
   assert.match((await inbox("pause", "acounting", "--why", "x")).stderr, /There are: "accounting"/);
   assert.equal((await inbox("pause", "accounting")).code, 2);
   assert.match((await inbox("pause", "accounting", "--dry-run")).stderr, /would be paused/);
@@ -116,7 +116,7 @@ test("inbox pause and inbox resume need a known consumer and a reason, and statu
 
 test("a paused receiver asks its sender to come again", async (t) => {
   const { inbox, store } = await testInbox(t);
-  await createInbox({ store, consumer: "accounting" }).process(message("first"), recordEffect);
+  await new TestRoute({ store, consumer: "accounting" }).process(message("first"), recordEffect);
   await createAdmin({ store }).pause("accounting", ann);
   const response = outcomeResponse(await inbox.process(message("second"), recordEffect));
   assert.deepEqual([response.status, response.headers.get("retry-after")], [503, "5"]);
@@ -254,26 +254,6 @@ test("a pause holds for a caller's transaction whose snapshot is older than the 
   );
 });
 
-test("an old snapshot on the only connection is busy if declared, and otherwise goes on with one warning", async (t) => {
-  const { inboxWith, pool } = await testInbox(t, {}, { max: 1 });
-  const warnings: string[] = [];
-  const logger = { ...keepLog().logger, warn: (text: string) => void warnings.push(text) };
-  const strictly = { logger, [declared]: true };
-  const [old, strict] = [inboxWith({ logger }), inboxWith(strictly)];
-  const tx = await pool.connect();
-  onTestEnd(t, () => tx.release(true));
-  await tx.query("begin isolation level repeatable read; select 1");
-  await sleep(reachMs);
-  for (const id of ["1", "2"]) {
-    const refused = strict.processInTransaction(tx, message(id), () => assert.fail("The work ran."));
-    await assert.rejects(refused, { code: "busy" });
-    assert.equal((await old.processInTransaction(tx, message(id), () => 1)).outcome, "applied");
-  }
-  assert.equal(warnings.filter((text) => text.includes("cannot see whether someone has paused")).length, 1);
-  await tx.query("rollback; begin");
-  assert.equal((await strict.processInTransaction(tx, message("1"), () => 1)).outcome, "applied");
-});
-
 test("a call is busy while the pause of its own schema cannot be read for a lock", async (t) => {
   const { inbox, inboxWith, pool, effects } = await testInbox(t);
   await inboxWith({}).process(message("before"), () => undefined);
@@ -298,7 +278,7 @@ for (const [state, sql] of [
   test(`a call for a healthy schema is applied although the pause of the schema inbox is ${state}`, async (t) => {
     const { pool } = await tenantDatabase(t, ["a"]);
     const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
-    const inbox = createInbox({ store, consumer: "accounting", logger: keepLog().logger });
+    const inbox = new TestRoute({ store, consumer: "accounting", logger: keepLog().logger });
     const other = await pool.connect();
     onTestEnd(t, () => other.release(true));
     await other.query(sql);

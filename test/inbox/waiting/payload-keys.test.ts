@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { setImmediate as turn } from "node:timers/promises";
 import { test } from "node:test";
-import { createInbox, postgres } from "../../../src/index.ts";
+import { postgres } from "../../../src/index.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 test("a stored message whose key is not to be had waits for it: no attempt is used, nothing goes to quarantine, nothing is lost", async (t) => {
   const { pool, schema, effects, quarantined } = await testInbox(t);
@@ -14,7 +15,7 @@ test("a stored message whose key is not to be had waits for it: no attempt is us
     payloadKeys: { current: () => ({ id: "k1", key }), byId: () => (there ? key : undefined) },
   });
   // Only the test makes the message due, so that it cannot miss a deferral.
-  const inbox = createInbox({ store, consumer: "accounting", retry: { maxAttempts: 1, delayMs: 60_000 } });
+  const inbox = new TestRoute({ store, consumer: "accounting", retry: { maxAttempts: 1, delayMs: 60_000 } });
   const { outcome } = await inbox.accept(message("m1"));
   assert.equal(outcome, "stored");
   const until = async (what: string): Promise<void> => {
@@ -41,7 +42,7 @@ test("a stored message whose encrypted body is damaged goes to quarantine, and i
     schema,
     payloadKeys: { current: () => ({ id: "k1", key }), byId: () => key },
   });
-  const inbox = createInbox({ store, consumer: "accounting" });
+  const inbox = new TestRoute({ store, consumer: "accounting" });
   await inbox.accept(message("m1", { key: "a" }));
   await pool.query("update waiting set payload = sha256(payload)");
   await inbox.accept(message("m2", { key: "a" }));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { sent, type Inbox, type MessageHandler } from "../../../src/index.ts";
+import { sent, type MessageHandler } from "../../../src/index.ts";
 import { probeEveryMs } from "../../../src/queue/retry-limit.ts";
 import type { Effect } from "../../../src/relay/effect.ts";
 import { testOutbox } from "../../outbox/support.ts";
@@ -9,10 +9,11 @@ import { effect, networkError, startRelay } from "../../relay/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { gate, until } from "../../support/wait.ts";
 import { message, testInbox } from "../support.ts";
+import type { TestRoute } from "../../support/route.ts";
 
 const range = (count: number) => Array.from({ length: count }, (_, n) => n);
 
-function work(t: TestContext, inbox: Inbox, handler: MessageHandler) {
+function work(t: TestContext, inbox: TestRoute, handler: MessageHandler) {
   const worker = inbox.work(handler);
   onTestEnd(t, async () => void (await worker.stop()));
 }

@@ -98,10 +98,9 @@ test("a run that stores first acknowledges before it handles, and ends when all 
   assert.equal(new Set(await effectsInOrder(pool)).size, 300);
 });
 
-test("acceptFrom only stores; a worker that is there is woken and handles", async (t) => {
+test("accept only stores; a worker that is there is woken and handles", async (t) => {
   const { inbox, pool } = await testInbox(t);
-  const { outcomes } = await inbox.acceptFrom(listSource([message("m1"), message("m2")])).finished;
-  assert.equal(outcomes.stored, 2);
+  await inbox.accept([message("m1"), message("m2")]);
   assert.deepEqual(await pendingStates(pool), { m1: "ready", m2: "ready" });
   await using worker = inbox.work(recordEffect);
   await until(pool, "not exists (select from pending)");
@@ -173,12 +172,8 @@ test("acceptInTransaction stores with the caller's transaction, or not at all", 
   const client = await pool.connect();
   try {
     await client.query("begin");
-    const [one, copy, two] = await inbox.acceptInTransaction(client, [
-      message("m1"),
-      message("m1"),
-      message("m2"),
-    ]);
-    assert.deepEqual([one?.outcome, copy?.outcome, two?.outcome], ["stored", "stored", "stored"]);
+    for (const id of ["m1", "m1", "m2"])
+      assert.equal((await inbox.acceptInTransaction(client, message(id))).outcome, "stored");
     await client.query("rollback");
     assert.deepEqual(await pendingStates(pool), {});
     await client.query("begin");
@@ -186,8 +181,11 @@ test("acceptInTransaction stores with the caller's transaction, or not at all", 
     await client.query("commit");
     assert.deepEqual(await pendingStates(pool), { m1: "ready" });
     await client.query("begin");
-    const twice = [message("m3"), message("m3", { payload: "other" })];
-    await assert.rejects(inbox.acceptInTransaction(client, twice), { code: "payload-conflict" });
+    await inbox.acceptInTransaction(client, message("m3"));
+    await assert.rejects(inbox.acceptInTransaction(client, message("m3", { payload: "other" })), {
+      code: "busy",
+      message: /Roll back/,
+    });
     await client.query("rollback");
     await assert.rejects(inbox.acceptInTransaction(pool, message("m4")), {
       code: "not-a-transaction",
