@@ -2,7 +2,6 @@ import { ignore, InboxError, invalidOption } from "../errors.ts";
 import type { Handler } from "../inbox/handler.ts";
 import { showValue } from "../message/show-value.ts";
 import type { ReplayHandler } from "../operate/replay/handler-effects.ts";
-import { declaredBasis } from "../operate/replay/declared-basis.ts";
 import { planReplay, type ReplayPlan } from "../operate/replay/plan-replay.ts";
 import { replayTarget } from "../operate/replay/policy.ts";
 import type { ReplayBasis } from "../operate/replay/replay-basis.ts";
@@ -134,9 +133,12 @@ export async function openReplay(
           deadLetters: undefined,
         },
       },
+      home,
+      allowDoubts,
+      allowMissingSchema,
       allowMissingTenant: given.allowMissingTenant,
     },
-    basis: declaredBasis({ home, allowDoubts, allowMissingSchema }),
+    basis: { home, allowDoubts, allowMissingSchema },
     warn,
     until: source.until,
   };
@@ -145,8 +147,8 @@ export async function openReplay(
 /** `planReplay` for a declared consumer. */
 export async function planRoute(given: RouteReplayPlanOptions): Promise<ReplayPlan> {
   checkNames("", given, { ...commonNames, onWarning: true });
-  const { options, basis, warn } = await openReplay(given);
-  return planReplay({ ...options, onWarning: warn }, basis);
+  const { options, warn } = await openReplay(given);
+  return planReplay({ ...options, onWarning: warn });
 }
 
 /** `replay` for a declared consumer. */
@@ -163,8 +165,7 @@ export function replayRoute(given: RouteReplayOptions): Replay {
   });
   let running: Replay | undefined;
   const starting = openToRun(given).then(
-    ({ options, basis }) =>
-      (running = replay({ ...options, by, why, messagesPerSecond, fromStart }, { basis })),
+    ({ options }) => (running = replay({ ...options, by, why, messagesPerSecond, fromStart })),
   );
   const finished = starting.then((one) => one.finished);
   finished.catch(ignore);
@@ -232,6 +233,6 @@ async function storedFor(
       );
   return {
     name: `stored:${given.stored}`,
-    open: () => storedBodies({ ...range, store }, { home, sources: route.names }),
+    open: () => storedBodies({ ...range, store, home, sources: route.names }),
   };
 }

@@ -182,7 +182,6 @@ function storeIn(
   };
   return {
     ...core,
-    ...(!leads && { leading: () => storeIn(schema, driver, options, true) }),
     async begin(name, begin) {
       // Not that of `core`: someone may have given this store another one.
       const connect = (): Promise<DriverConnection> => this.connect(begin.connectTimeoutMs);

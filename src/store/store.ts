@@ -30,8 +30,6 @@ export interface Store extends StoreCore {
   readonly holds?: (message: Message) => Promise<boolean>;
   /** @deprecated Internal. Set for one of many schemas. The schema that the function `schema` names for a message, or `undefined` if it names none. */
   readonly schemaFor?: (message: Message) => string | undefined;
-  /** @deprecated Internal. Set for a store of one schema. Makes a store whose handlers find the tables of that schema first. */
-  readonly leading?: () => Store;
   /** @deprecated Internal. Begins a transaction of the inbox. A method, so that tests can put faults into transactions. */
   begin(name: ConsumerName, options: BeginOptions): Promise<LaneTransaction>;
 }

@@ -22,7 +22,7 @@ export type SkipReason = "unknown" | "stored" | "other-payload" | "other-version
 /**
  * What a replay does with a message. `repaired`: someone must decide, as for the original. `replayed`: the replay's
  * name has taken it, and its id is deleted. `known-or-late`: it must not count as new. Unless the ledger has its id, it is late.
- * `repaired-and-late`: it is late, and someone must still decide as for the original if it is retried. `elsewhere`: a declared consumer
+ * `repaired-and-late`: it is late, and someone must still decide as for the original if it is retried. `elsewhere`: the consumer
  * assigns it to another schema, so it does not count here.
  */
 export type Choice =
@@ -30,13 +30,6 @@ export type Choice =
 
 /** Chooses for each of these messages, in their order. */
 export type Chooser = (messages: readonly Message[]) => Promise<readonly Choice[]>;
-
-/** A chooser that watches what it takes. */
-export interface Watched {
-  readonly choose: Chooser;
-  /** Call it after the last message. Returns a warning if a chosen message may come from an unreadable delivery that no one let through. */
-  readonly doubt: () => string | undefined;
-}
 
 /** Why a correction leaves out a message, by the record of the original consumer; `undefined`: it is corrected. */
 export function skipReason(
@@ -55,8 +48,6 @@ interface Lineage {
   readonly originals: readonly Original[];
   /** The schema `inbox`, if the replay's schema is one of many. */
   readonly home: StoreCore | undefined;
-  /** Whether someone has repaired the delivery of a message in an earlier run. A declared replay lists its doubts instead. */
-  readonly wasRepaired?: (message: Message) => boolean;
 }
 
 /** A correction takes what the original consumer has applied. The other policies take everything that no decision excludes. */
@@ -66,9 +57,7 @@ export async function chooserFor(store: StoreCore, target: ReplayTarget, lineage
       ? await correctionChooser(store, target, lineage)
       : rebuildChooser(store, lineage.originals);
   return async (messages) => {
-    const choices = (await byPolicy(messages)).map((choice, i) =>
-      choice === "take" && lineage.wasRepaired?.(messages[i]!) ? "repaired" : choice,
-    );
+    const choices = await byPolicy(messages);
     const repaired = messages.filter((_, i) => choices[i] === "repaired");
     if (repaired.length === 0) return choices;
     // A message that the replay has already taken may have been decided about there.
@@ -140,20 +129,17 @@ async function choicesByAll(
 /** The choices for those messages that a consumer knows. */
 async function choicesBy(
   store: StoreCore,
-  { names, places, needsDecision }: Original,
+  { names, places }: Original,
   messages: readonly Message[],
 ): Promise<readonly (readonly [Message, Choice])[]> {
   const records = await recordsOf(store, names, messages);
   const decided = await Promise.all(places.map((place) => decidedIn(place, messages)));
   return messages.flatMap((message, i) => {
-    const byId = choiceOf(
+    const choice = choiceOf(
       message,
       records[i],
       decided.flatMap((ofPlace) => ofPlace[i]!),
     );
-    const choice = needsDecision?.(message, records[i], byId === undefined || byId === "take")
-      ? "repaired"
-      : byId;
     return choice === undefined ? [] : [[message, choice] as const];
   });
 }

@@ -1,5 +1,4 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { hasCode, type InboxError } from "../../errors.ts";
 import { isRejected, type Message } from "../../message/message.ts";
 import { needingDecision } from "../../message/needs-decision.ts";
 import { asReplayed } from "../../message/stored-webhook.ts";
@@ -12,14 +11,12 @@ export interface ChosenSourceOptions {
   readonly choose: Chooser;
   /** Called before a message is delivered or left out. */
   readonly onChoice: (choice: Choice, message: Message) => void;
-  /** Called if `choose` rejects with `replay-refused`. Nothing is delivered after that. */
-  readonly onRefused?: (error: InboxError) => void;
 }
 
 const retryMs = 1_000;
 
 /** The source, but it only delivers what a replay's policy chooses, and acknowledges the rest. */
-export function chosenSource(given: Source, { choose, onChoice, onRefused }: ChosenSourceOptions): Source {
+export function chosenSource(given: Source, { choose, onChoice }: ChosenSourceOptions): Source {
   const source = decodingSource(given);
   const stopping = new AbortController();
 
@@ -29,11 +26,6 @@ export function chosenSource(given: Source, { choose, onChoice, onRefused }: Cho
       try {
         return await choose(messages);
       } catch (error) {
-        if (hasCode(error, "replay-refused")) {
-          stopping.abort();
-          onRefused?.(error as InboxError);
-          break;
-        }
         intake.warn("The ledger of the original consumer cannot be read", error);
         await pause(retryMs, undefined, { signal: stopping.signal }).catch(() => undefined);
       }

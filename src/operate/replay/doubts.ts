@@ -1,10 +1,17 @@
-// A decision about an unreadable delivery names no id. A declared replay does not look for its message, and lists the cases instead.
+// A decision about an unreadable delivery names no id. A replay does not look for its message, and lists the cases instead.
 import { showValue } from "../../message/show-value.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { findDecidedDeliveries } from "../../store/replay/find-decisions.ts";
-import type { Chooser, Watched } from "./choose.ts";
+import type { Chooser } from "./choose.ts";
 import { unknownTo, type Original } from "./originals.ts";
 import type { ReplayTarget } from "./policy.ts";
+
+/** A chooser that watches what it takes. */
+export interface Watched {
+  readonly choose: Chooser;
+  /** Call it after the last message. Returns a warning if a chosen message may come from an unreadable delivery that no one let through. */
+  readonly doubt: () => string | undefined;
+}
 
 const mostNamed = 20;
 

@@ -19,7 +19,6 @@ const saveEveryMs = 1_000;
 /** A source of messages from the history. A run that has not reached its end is continued behind its last settled part. */
 export const historySource = (name: string, read: ReadHistory): ReplaySource => ({
   name,
-  isRepeatable: true,
   open: ({ checkpoints }) => openSource(name, read, checkpoints),
 });
 

@@ -42,7 +42,7 @@ interface Range {
 }
 
 /** The records of Kafka topics, up to where they end when the replay starts. A run that continues an earlier one starts at the committed offsets. */
-export function replayKafka(options: ReplayKafkaOptions, makeSource: typeof kafka = kafka): ReplaySource {
+export function replayKafka(options: ReplayKafkaOptions): ReplaySource {
   const { admin, from, ...ofSource } = options;
   const { groupId, topics } = options;
   if (from !== undefined && from !== "beginning" && typeof from !== "object")
@@ -52,7 +52,7 @@ export function replayKafka(options: ReplayKafkaOptions, makeSource: typeof kafk
     async open({ planning, resumes }) {
       const ranges = await rangesOf(admin, topics, from ?? "beginning");
       const state: State = { ranges, resumes: resumes && !planning, check: () => undefined };
-      const source = makeSource({
+      const source = kafka({
         ...ofSource,
         // A run must not find the offsets of a plan.
         groupId: planning ? `${groupId}-plan` : groupId,

@@ -9,10 +9,10 @@ import type { Store } from "../../store/store.ts";
 import { lastForgetfulPurge } from "../../store/replay/find-decisions.ts";
 import { findRecordsOf } from "../../store/replay/find-records.ts";
 import { findReplayed, replayMemory } from "../../store/replay/replayed.ts";
-import type { Choice, Watched } from "./choose.ts";
+import { chooserFor, type Choice, type Chooser } from "./choose.ts";
+import { watchDoubts, type Watched } from "./doubts.ts";
 import { originalsOf, type Original } from "./originals.ts";
 import type { ReplayTarget } from "./policy.ts";
-import type { ReplayBasis } from "./replay-basis.ts";
 
 /** How a replay chooses, and what its user must know before it starts. */
 export interface Recalled extends Watched {
@@ -23,7 +23,6 @@ export interface Recalled extends Watched {
 interface RecallOptions {
   readonly home: Home | undefined;
   readonly idTime?: IdTime | undefined;
-  readonly basis: ReplayBasis;
 }
 
 /**
@@ -38,11 +37,16 @@ interface RecallOptions {
 export async function recall(
   store: Store,
   target: ReplayTarget,
-  { home, idTime, basis }: RecallOptions,
+  { home, idTime }: RecallOptions,
 ): Promise<Recalled> {
   const { consumer, of } = target;
-  const found = { originals: await originalsOf(store, target, home?.store), home };
-  const { choose: byPolicy, doubt, originals } = await basis.chooserFor(store, target, found);
+  const originals = await originalsOf(store, target, home?.store);
+  const ofAll = await chooserFor(store, target, { originals, home: home?.store });
+  const { choose: byPolicy, doubt } = await watchDoubts(
+    store,
+    { ...target, originals },
+    inOwnSchema(store, ofAll),
+  );
   const { isUsed, forgottenTo } = await replayMemory(store, consumer);
   const digestOf = createIdentityDigest(consumer);
   const timeIn = idTime === undefined ? undefined : idTimeReader(idTime);
@@ -88,7 +92,7 @@ export async function recall(
         `apply messages as they arrived, although they were discarded or repaired for ${showValue(of)} before then. Compare its result with the original.`,
   ].filter((text) => text !== undefined);
   // A correction takes only what the original has applied, so it cannot miss the original's decisions.
-  const doubts = basis.declared && target.kind !== "compensate" ? unseen : [];
+  const doubts = target.kind !== "compensate" ? unseen : [];
   const warnings = [
     ...(doubts.length > 0 ? [] : unseen),
     forgottenTo &&
@@ -102,3 +106,11 @@ export async function recall(
     warnings: warnings.filter((text) => text !== undefined),
   };
 }
+
+/** Leaves out the messages for which the consumer's function `schema` names another schema. */
+const inOwnSchema =
+  ({ schema, schemaFor }: Store, choose: Chooser): Chooser =>
+  async (messages) =>
+    (await choose(messages)).map((choice, i) =>
+      schemaFor === undefined || schemaFor(messages[i]!) === schema ? choice : "elsewhere",
+    );

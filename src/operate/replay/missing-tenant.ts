@@ -7,7 +7,6 @@ import type { StoreCore } from "../../store/connection.ts";
 import { lineageOf } from "../../store/replay/find-decisions.ts";
 import { findProducersWithTenants, findTenantIds } from "../../store/replay/find-tenant-ids.ts";
 import { groupBy } from "../../util/group-by.ts";
-import type { Chooser } from "./choose.ts";
 import { unknownTo } from "./originals.ts";
 
 /** Looks at the messages of a source. */
@@ -64,14 +63,4 @@ export async function watchTenants(
   }
 
   return { see, judge };
-}
-
-/** Judges by the first messages, before it chooses any. It serves a source that may not be read twice. */
-export function judgingFirst(watch: TenantWatch, choose: Chooser): Chooser {
-  let isJudged = false;
-  return async (messages) => {
-    if (!isJudged) await watch.see(messages).then(watch.judge);
-    isJudged = true;
-    return choose(messages);
-  };
 }

@@ -27,8 +27,6 @@ export interface Original {
   readonly names: readonly string[];
   readonly places: readonly Place[];
   readonly unreadable: readonly DecidedDelivery[];
-  /** Whether a decision about an unreadable delivery may be about a message. `isTaken`: no decision about its id leaves it out. */
-  readonly needsDecision?: (message: Message, record: LedgerRecord | undefined, isTaken: boolean) => boolean;
 }
 
 /** The original consumer, the one that it was replayed from, and so on. Only the earlier version knows what a later one has left out. */

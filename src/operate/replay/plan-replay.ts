@@ -9,6 +9,7 @@ import {
   findRecordsOf,
   type LedgerRecord,
 } from "../../store/replay/find-records.ts";
+import type { Home } from "../../store/many-schemas/home.ts";
 import { listRetention, type RetentionRow } from "../../store/retention/list-retention.ts";
 import type { Store } from "../../store/store.ts";
 import { DigestSet } from "../digest-set.ts";
@@ -91,21 +92,23 @@ export interface ReplayPlanOptions {
   readonly onWarning?: ((text: string) => void) | undefined;
   /** Goes on although the messages lack the tenant that the original's have. Default false. */
   readonly allowMissingTenant?: boolean | undefined;
+  /** The schema `inbox`, if the consumer has many schemas. */
+  readonly home?: Home | undefined;
+  readonly allowDoubts?: boolean | undefined;
+  readonly allowMissingSchema?: boolean | undefined;
 }
 
 /**
  * Reads a source and the ledger, and tells what a replay would do. Writes nothing. Rejects with `replay-refused` if the replay would be
  * refused, and with `source-failed` if the source cannot be read.
  */
-export async function planReplay(options: ReplayPlanOptions, basis: ReplayBasis): Promise<ReplayPlan> {
-  const { store, source, onWarning } = options;
+export async function planReplay(options: ReplayPlanOptions, basis?: ReplayBasis): Promise<ReplayPlan> {
+  const { store, source, home, onWarning, allowDoubts, allowMissingSchema } = { ...options, ...basis };
   const target = replayTarget(options.policy);
-  const { declared } = basis;
-  const home = await basis.homeOf(store, target.of);
-  const { choose, warnings, doubt } = await recall(store, target, { home, basis });
+  const { choose, warnings, doubt } = await recall(store, target, { home });
   const tenants = options.allowMissingTenant === true ? undefined : await watchTenants(store, target.of);
   // A correction takes only what the original has applied, and that was in a schema.
-  const schemas = target.kind === "compensate" ? undefined : watchSchemas(store, declared?.home);
+  const schemas = target.kind === "compensate" ? undefined : watchSchemas(store, home);
   for (const warning of warnings) onWarning?.(warning);
   const { compare, own, skipped, original } = await startComparison(store, target, choose);
   const opened = await openForPlan(source, target.consumer);
@@ -126,14 +129,14 @@ export async function planReplay(options: ReplayPlanOptions, basis: ReplayBasis)
   });
   await tenants?.judge();
   const homeless = schemas?.missing();
-  if (homeless !== undefined && declared?.allowMissingSchema !== true)
+  if (homeless !== undefined && allowMissingSchema !== true)
     throw new InboxError(
       "replay-refused",
       `${homeless} Migrate the missing schemas first. To leave these messages out, add --allow-missing-schema, or allowMissingSchema in code.`,
     );
   if (homeless !== undefined) onWarning?.(homeless);
   const inDoubt = doubt();
-  if (inDoubt !== undefined && declared !== undefined && declared.allowDoubts !== true)
+  if (inDoubt !== undefined && allowDoubts !== true)
     throw new InboxError(
       "replay-refused",
       `The replay may miss a decision. ${inDoubt} Take any message that must not be applied out of the source. To apply the rest, add ` +

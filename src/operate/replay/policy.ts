@@ -72,7 +72,7 @@ export interface ReplayTarget {
   readonly appliedBy: readonly string[] | undefined;
 }
 
-/** The consumer name of a version of a projection: `createInbox({ consumer: projection("balances", 3) })`. Throws `invalid-option`. */
+/** The consumer name of a version of a projection: `defineConsumer({ name: projection("balances", 3), … })`. Throws `invalid-option`. */
 export function projection(name: string, version: number): string {
   checkConsumer("projection", name);
   const number = wholeNumber("version", version, Number.NaN, 1, 2_147_483_647);

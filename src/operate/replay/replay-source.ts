@@ -1,4 +1,3 @@
-import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { ndjson, type NdjsonOptions } from "../../brokers/files/ndjson.ts";
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
@@ -20,8 +19,6 @@ export interface ReplayPlace {
 export interface ReplaySource {
   /** A run continues an earlier one only if their sources have the same name. */
   readonly name: string;
-  /** Whether `replay` may read it for a plan first, to check the tenants of all its messages. Default: it checks the first messages. */
-  readonly isRepeatable?: boolean | undefined;
   /** Returns the source for one run or plan. */
   open(place: ReplayPlace): Source | Promise<Source>;
 }
@@ -40,8 +37,6 @@ export const replayFile = (
   options: Omit<NdjsonOptions, "from" | "checkpoints"> & { readonly from: string },
 ): ReplaySource => ({
   name: `ndjson:${resolve(options.from)}`,
-  // A pipe can be read only once.
-  isRepeatable: existsSync(options.from) && statSync(options.from).isFile(),
   open: ({ checkpoints, planning }) =>
     ndjson({ ...options, checkpoints: planning ? undefined : checkpoints }),
 });

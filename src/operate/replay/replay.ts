@@ -1,5 +1,5 @@
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
-import { codeOf, ignore, InboxError } from "../../errors.ts";
+import { codeOf, InboxError } from "../../errors.ts";
 import { createEngine } from "../../inbox/route-engine.ts";
 import type { EngineOptions } from "../../inbox/options.ts";
 import type { Run, RunOptions } from "../../inbox/run/run.ts";
@@ -14,13 +14,11 @@ import { tuning } from "../../util/tuning.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
 import { knownEffectWatch, type OnKnownEffect } from "../../store/effects/known-effects.ts";
-import { tenantPathOf } from "../../store/many-schemas/home.ts";
 import type { Decider } from "../../store/quarantine/decision.ts";
 import { rememberReplayed } from "../../store/replay/replayed.ts";
 import { endHistorySources, isNameUsed, noteReplay, startReplay } from "../../store/replay/runs.ts";
 import { loadBookmark, saveBookmark } from "../../store/sources/bookmark.ts";
 import type { Store } from "../../store/store.ts";
-import { wholeNumber } from "../../options/whole-number.ts";
 import { checkedDecider } from "../decider.ts";
 import { repairedBefore, type Choice } from "./choose.ts";
 import { chosenSource } from "./chosen-source.ts";
@@ -32,32 +30,20 @@ import {
   type ReplayHandler,
 } from "./handler-effects.ts";
 import { recall } from "./memory.ts";
-import { judgingFirst, watchTenants, type TenantWatch } from "./missing-tenant.ts";
 import { paced } from "./paced.ts";
-import { planReplay } from "./plan-replay.ts";
-import { replayTarget, type ReplayPolicy, type ReplayTarget } from "./policy.ts";
+import { planReplay, type ReplayPlanOptions } from "./plan-replay.ts";
+import { replayTarget, type ReplayTarget } from "./policy.ts";
 import type { ReplayBasis } from "./replay-basis.ts";
 import { ReplayCounter, type ReplayCounts } from "./replay-counts.ts";
-import { openForPlan, type ReplaySource } from "./replay-source.ts";
-import { survey } from "./survey.ts";
 import { wrappedSource } from "./wrapped-source.ts";
-import { checkNames } from "../../options/known-options.ts";
 
-export interface ReplayOptions extends Decider {
-  /** `postgres(pool)`. */
-  readonly store: Store;
-  /** Under which name messages are processed, and what happens to their effects. */
-  readonly policy: ReplayPolicy;
-  /** Where the messages come from: `replayFile`, `replayStored`, `replayKafka`, or your own. */
-  readonly source: ReplaySource;
+export interface ReplayOptions extends Decider, Omit<ReplayPlanOptions, "onWarning"> {
   /** Builds the read model or the projection, or makes the correction. */
   readonly handler: ReplayHandler;
   /** Messages a second at most, in this process. Retries come on top. Default: as fast as it can. */
   readonly messagesPerSecond?: number | undefined;
   /** Starts at the beginning of the source even if an earlier run can be continued. Applied messages are duplicates then. Default false. */
   readonly fromStart?: boolean | undefined;
-  /** Goes on although the messages lack the tenant that the original's have. Default false. */
-  readonly allowMissingTenant?: boolean | undefined;
   /** The options of the route's engine. */
   readonly inbox: EngineOptions;
 }
@@ -93,7 +79,7 @@ export interface Replay extends AsyncDisposable {
 
 /** What a caller adds to a replay's options. */
 export interface ReplayCaller {
-  readonly basis: ReplayBasis;
+  readonly basis?: ReplayBasis;
   /** Whether the caller has just made a plan, which has checked the source. */
   readonly isPlanned?: boolean | undefined;
   /** The command that finishes this run. The doctor prints it if the run does not reach its end. */
@@ -108,25 +94,11 @@ const noteEveryMs = 1_000;
  * without a policy, and `decision-needs` without who and why. `finished` rejects with `replay-refused`, `effect-refused`, `consumer-retired`
  * or `source-failed`.
  */
-export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
-  checkNames("replay: ", options, {
-    store: true,
-    policy: true,
-    source: true,
-    handler: true,
-    messagesPerSecond: true,
-    fromStart: true,
-    allowMissingTenant: true,
-    inbox: true,
-    by: true,
-    why: true,
-  });
-  const { store, source, messagesPerSecond } = options;
-  const { basis } = caller;
+export function replay(given: ReplayOptions, caller: ReplayCaller = {}): Replay {
+  const options = { ...given, ...caller.basis };
+  const { store, source, home, messagesPerSecond } = options;
   const target = replayTarget(options.policy);
   const decider = checkedDecider(options);
-  if (messagesPerSecond !== undefined)
-    wholeNumber("messagesPerSecond", messagesPerSecond, messagesPerSecond, 1, 1_000_000);
   const handlerVersion = options.inbox.handlerVersion ?? "1";
   const around = aroundFrom(options.inbox.around);
   const counter = new ReplayCounter();
@@ -154,21 +126,14 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
     },
   };
 
-  async function runToEnd(
-    resumes: boolean,
-    guard: EffectGuard | undefined,
-    tenants: TenantWatch | undefined,
-  ): Promise<void> {
-    const home = await basis.homeOf(store, target.of);
-    const own = { ...options, store: home ? await tenantPathOf(store) : store };
+  async function runToEnd(resumes: boolean, guard: EffectGuard | undefined): Promise<void> {
     const onKnown = guard ? undefined : (digest: string): void => void counter.knownEffects.add(digest);
     // Not the route's `engineWith`: a bundle has its own copy of this package, which would not see the gate that holds back effects.
     const engine = createEngine(
-      engineOptionsFor(own, target, { handlerVersion, guard, onKnown, repaired, watch }),
+      engineOptionsFor(options, target, { handlerVersion, guard, onKnown, repaired, watch }),
     );
-    const recalled = await recall(store, target, { home, idTime: options.inbox.idTime, basis });
-    const { choose: byPolicy, warnings, doubt, originals } = recalled;
-    const choose = tenants ? judgingFirst(tenants, byPolicy) : byPolicy;
+    const recalled = await recall(store, target, { home, idTime: options.inbox.idTime });
+    const { choose, warnings, doubt, originals } = recalled;
     for (const warning of warnings) engine.log.warn(warning);
     for await (const message of repairedBefore(store, target, originals)) onChoice("repaired", message);
     const opened = await source.open({
@@ -177,7 +142,7 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
       checkpoints: checkpointsOf(store, target.consumer, resumes),
       planning: false,
     });
-    const chosen = wrappedSource(chosenSource(opened, { choose, onChoice, onRefused: watch.refused }), {
+    const chosen = wrappedSource(chosenSource(opened, { choose, onChoice }), {
       temporary: true,
     });
     const counting = { [tuning]: { onSettled: counter.settled.bind(counter) } } as RunOptions;
@@ -197,7 +162,8 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
 
   async function main(): Promise<ReplayReport> {
     await refuseUsedName(store, target);
-    const tenants = await checkSource(options, target, caller);
+    // A plan refuses before anything is written.
+    if (caller.isPlanned !== true) await planReplay(options);
     const { kind: policy, consumer, of, effects } = target;
     const what = { policy, consumer, of, source: source.name };
     const how = { effects, handlerVersion, rate: messagesPerSecond, command: caller.command };
@@ -208,7 +174,7 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
     const stopNotes = startNotes(() => noteReplay(store, id, counts()));
     const guard = effects === "send" ? undefined : guardEffects(target, watch, around);
     try {
-      await runToEnd(resumes !== undefined, guard, tenants).finally(() => guard?.close());
+      await runToEnd(resumes !== undefined, guard).finally(() => guard?.close());
       await rememberReplayed(store, consumer);
     } catch (thrown) {
       const error = refused ?? thrown;
@@ -235,26 +201,6 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
     return finished;
   }
   return { finished, stop, counts, [Symbol.asyncDispose]: async () => void (await stop()) };
-}
-
-/** Refuses before anything is written. Returns a watch for the run if the source cannot be read beforehand. */
-async function checkSource(
-  options: ReplayOptions,
-  { of, consumer }: ReplayTarget,
-  { basis, isPlanned }: ReplayCaller,
-): Promise<TenantWatch | undefined> {
-  if (isPlanned) return undefined;
-  if (basis.declared) return planReplay(options, basis).then(() => undefined);
-  const { store, source, allowMissingTenant } = options;
-  const tenants = allowMissingTenant === true ? undefined : await watchTenants(store, of);
-  if (tenants === undefined || source.isRepeatable !== true) return tenants;
-  await survey(await openForPlan(source, consumer), consumer, {
-    messages: tenants.see,
-    unreadable: ignore,
-    warn: ignore,
-  });
-  await tenants.judge();
-  return undefined;
 }
 
 interface EngineParts {

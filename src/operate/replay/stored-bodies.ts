@@ -1,15 +1,18 @@
 import { HandedOver } from "../../brokers/handed-over.ts";
 import type { Intake, Source } from "../../inbox/source.ts";
+import type { Home } from "../../store/many-schemas/home.ts";
 import { ping } from "../../store/ping.ts";
 import { readBodies, type StoredMessage } from "../../store/queue/read-bodies.ts";
 import type { Store } from "../../store/store.ts";
 import { inGroups } from "../../util/in-groups.ts";
-import { tuned } from "../../util/tuning.ts";
-import { storedAtHome, type Neighbours } from "./stored-at-home.ts";
+import { storedAtHome } from "./stored-at-home.ts";
 
 export interface StoredBodiesOptions {
-  /** The inbox that stores the messages: this one, or another one's. */
   readonly store: Store;
+  /** The schema `inbox`, if the store's schema is one of many. */
+  readonly home: Home | undefined;
+  /** The names of the route whose messages are read. */
+  readonly sources: readonly string[];
   /** Whose messages. */
   readonly consumer: string;
   /** Whether to include messages that are in quarantine. Default false. */
@@ -19,24 +22,17 @@ export interface StoredBodiesOptions {
 /**
  * A source of the messages that an inbox has stored for a consumer and not applied, oldest first. They stay where they are. A
  * message that is applied while this reads is left out, so read a consumer whose messages are only stored, as an archive.
- * `sources`: the names of a route, if only its messages are read.
  */
-export async function storedBodies(
-  options: StoredBodiesOptions,
-  { sources, ...neighbours }: Neighbours & { readonly sources?: readonly string[] },
-): Promise<Source> {
-  const { store, consumer, quarantined } = options;
-  const range = { consumer, quarantined, sources, ...tuned(options, { condition: "true" }) };
-  const atHome = await storedAtHome(store, range, neighbours);
+export async function storedBodies({ store, home, ...range }: StoredBodiesOptions): Promise<Source> {
+  const atHome = home && (await storedAtHome(store, range, home));
   let handedOver: HandedOver | undefined;
   return {
-    name: `stored:${consumer}`,
+    name: `stored:${range.consumer}`,
     async start(intake) {
       handedOver = new HandedOver(intake);
       await ping(store);
-      if (atHome?.warning !== undefined) intake.warn(atHome.warning);
       const own = readBodies(store, range);
-      void handedOver.endAfter(deliverAll(atHome ? byTime(own, atHome.messages) : own, intake, handedOver));
+      void handedOver.endAfter(deliverAll(atHome ? byTime(own, atHome) : own, intake, handedOver));
     },
     settle: async (settlements) => handedOver?.settle(settlements),
     stop: async () => handedOver?.stop(),

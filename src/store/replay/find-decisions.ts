@@ -48,27 +48,15 @@ export interface DecidedDelivery {
   /** The first entry with these bytes and this decision, such as `entry 7 in the schema "inbox"`. */
   readonly entry: string;
   readonly status: "repaired" | "discarded" | "open";
-  /** Of the entry's bytes, or of its whole delivery. Empty if no bytes were kept. */
-  readonly fingerprint: string;
-  readonly consumer: string;
-  /** The digest of the id that a repair gave it, and the repaired payload. */
-  readonly repairedDigest: string | undefined;
-  readonly repairedPayload: Fingerprint | undefined;
 }
 
 /** By a scan of quarantine, and `decided_entry_digest`. */
 const deliveriesSql = `
-select q.id::text as entry, q.status, encode(f.fingerprint, 'hex') as fingerprint, q.queue as consumer,
-       replace(q.repaired_digest::text, '-', '') as "repairedDigest",
-       case when q.status = 'repaired'
-            then json_build_object('digest', encode(q.repaired_fingerprint, 'hex'), 'mode', q.repaired_mode) end as "repairedPayload"
-  from (select min(id) as id, status, queue, fingerprint, delivery_fingerprint, repaired_digest, repaired_fingerprint, repaired_mode
-          from inbox.any_entry
-         where digest is null and queue = any ($1::text::text[]) and status in ('discarded', 'repaired', 'open')
-         group by status, queue, fingerprint, delivery_fingerprint, repaired_digest, repaired_fingerprint, repaired_mode) q
- cross join lateral unnest(array[q.fingerprint, nullif(q.delivery_fingerprint, q.fingerprint)]) as f (fingerprint)
- where f.fingerprint is not null
- order by q.id`;
+select min(id)::text as entry, status from inbox.any_entry
+ where digest is null and queue = any ($1::text::text[]) and status in ('discarded', 'repaired', 'open')
+   and coalesce(fingerprint, delivery_fingerprint) is not null
+ group by status, queue, fingerprint, delivery_fingerprint, repaired_digest, repaired_fingerprint, repaired_mode
+ order by min(id)`;
 
 /** The deliveries without an id that were discarded or repaired, or wait for a decision. A mended format finds messages in them. */
 export async function findDecidedDeliveries(
