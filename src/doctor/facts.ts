@@ -12,9 +12,10 @@ import {
   collationChanged,
   serverFacts,
 } from "../store/doctor/server-facts.ts";
+import { listStrays } from "../store/doctor/strays.ts";
 import { tableFaults } from "../store/doctor/table-faults.ts";
 import { destinationHistories } from "../store/history/destination-history.ts";
-import { countOlderProcesses, listPausedParts, type PausedPart } from "../store/queue/part-pauses.ts";
+import { listPausedParts } from "../store/queue/part-pauses.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { routeTraffic } from "../store/queue/route-traffic.ts";
 import { lastRuns } from "../store/replay/last-runs.ts";
@@ -23,7 +24,6 @@ import { listRetention } from "../store/retention/list-retention.ts";
 import { listSources } from "../store/sources/list-sources.ts";
 import type { Store } from "../store/store.ts";
 import { consumerStates } from "../store/consumer-states.ts";
-import { queueOf } from "../store/queue/queue-name.ts";
 import { findStuck } from "../store/stuck/stuck.ts";
 import { mostCounted } from "./check.ts";
 import { idFaults } from "./id-checks.ts";
@@ -51,6 +51,7 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     tables.forbidden.length > 0 || !canBegin ? [] : list(store);
   // On Citus, our rows may carry the transaction ids of another server.
   const [old] = server.citus ? [] : await rowsOf((from) => oldTransactionId(from, oldMs));
+  const queues = await rowsOf((from) => queueStatus(from, mostCounted + 1));
   return {
     server,
     /** How far this machine's clock is ahead. The server looked at its own between the two times. */
@@ -60,12 +61,13 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     tables,
     tablesApart: server.citus ? await tablesApart(store) : [],
     oldTransaction: await oldTransaction(store, oldMs, old?.id),
-    queues: await rowsOf((from) => queueStatus(from, mostCounted + 1)),
+    queues,
+    strays: await rowsOf((from) => listStrays(from, queues)),
     stuck: await rowsOf((from) => findStuck(from, stuckAfterMs)),
     missingKeys: await rowsOf(missingKeys),
     missingTypes: await rowsOf(missingTypes),
     consumers: await rowsOf(consumerStates),
-    pausedParts: await rowsOf(pausedParts),
+    pausedParts: await rowsOf(listPausedParts),
     traffic: await rowsOf((from) => routeTraffic(from, stuckAfterMs)),
     sources: await rowsOf(listSources),
     replays: await rowsOf(lastRuns),
@@ -76,12 +78,4 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     renames: await rowsOf(likelyRenames),
     idFaults: await rowsOf((from) => listIdFaults(from, idFaults)),
   };
-}
-
-/** `disobeying`: how many running processes have a release that does not know such a pause, as after a rollback. */
-async function pausedParts(store: Store): Promise<readonly (PausedPart & { readonly disobeying: number })[]> {
-  const parts = [];
-  for (const part of await listPausedParts(store))
-    parts.push({ ...part, disobeying: await countOlderProcesses(store, queueOf(part)!) });
-  return parts;
 }

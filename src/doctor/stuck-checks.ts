@@ -1,8 +1,10 @@
 import { shellWord, showValue } from "../message/show-value.ts";
 import { detourIn } from "../store/many-schemas/detour-name.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
+import type { Unrouted } from "../store/queue/unrouted.ts";
 import type { ConsumerState } from "../store/consumer-states.ts";
 import type { MissingType } from "../store/doctor/missing-types.ts";
+import type { Stray } from "../store/doctor/strays.ts";
 import type { LastRun } from "../store/replay/last-runs.ts";
 import type { SourceRow } from "../store/sources/list-sources.ts";
 import { countStuck, isOnlyRecipients, type Stuck } from "../store/stuck/stuck.ts";
@@ -11,7 +13,7 @@ import { countedPart, ifAny, type Part, type Problem } from "./check.ts";
 import { missingTypeProblem } from "./missing-type-problem.ts";
 import { stalledSources } from "./stalled-sources.ts";
 import { commandsFor, isOfOpenReplay, unfinishedReplays, waitsForReplay } from "./unfinished-replays.ts";
-import { unroutedProblem } from "./unrouted-problem.ts";
+import { strayProblem, unroutedProblem, withoutRoutesAdvice } from "./unrouted-problem.ts";
 
 export interface StuckFacts {
   readonly stuck: readonly Stuck[];
@@ -22,6 +24,8 @@ export interface StuckFacts {
   readonly replays?: readonly LastRun[];
   /** With these, a type that has lost its handler is named. */
   readonly missingTypes?: readonly MissingType[];
+  /** With these, a name that no route has is reported at once, also in quarantine and if no process runs. */
+  readonly strays?: readonly Stray[];
 }
 
 const checkSchedule = "If a schedule calls runDue, check that it still does, and as often as everyMs says.";
@@ -49,22 +53,28 @@ export const stuckChecks = {
   /** A replay has not finished, or messages of a correction wait for its next run. See docs/operations/replay.md. */
   "replay-unfinished": ({ stuck, replays = [] }) => unfinishedReplays(replays, stuck),
 
-  /** Messages wait under a name that no route has, or have a type that a release has removed from `byType`. */
-  "handler-missing": ({ stuck, consumers, missingTypes = [] }) => {
+  /**
+   * Messages wait or are in quarantine under a name that no route has, or have a type that a release has removed from `byType`.
+   * For a name, the finding shows the `formerNames` to add.
+   */
+  "handler-missing": ({ stuck, consumers, missingTypes = [], strays = [] }) => {
     const names = stuck.filter(({ cause }) => cause === "no-handler").map(({ consumer }) => consumer);
     // During a rolling deployment, an old replica lacks the handler for a moment.
     const failing = [
       ...withoutCause(stuck, "attempt"),
       ...consumers.filter(({ state }) => state === "failing"),
     ];
+    const isStray = ({ consumer, source }: Unrouted): boolean =>
+      strays.some((one) => one.areRoutesKnown && one.consumer === consumer && one.source === source);
+    const unrouted = consumers.flatMap((one) => (names.includes(one.consumer) ? one.unrouted : []));
     return joined(
       missingTypeProblem(missingTypes.filter((row) => failing.some((one) => one.consumer === row.consumer))),
-      unroutedProblem(consumers.flatMap((one) => (names.includes(one.consumer) ? one.unrouted : []))),
+      joined(strayProblem(strays), unroutedProblem(unrouted.filter((one) => !isStray(one)))),
     );
   },
 
   /** Messages wait, but no process or scheduled call handles them. */
-  "consumer-stopped": ({ stuck, replays = [] }) => {
+  "consumer-stopped": ({ stuck, replays = [], strays = [] }) => {
     const rows = stuck.filter(
       (one) => one.cause === "no-process" && one.consumer !== undefined && !waitsForReplay(one, replays),
     );
@@ -74,9 +84,9 @@ export const stuckChecks = {
     const why = "These messages are stored, and wait until a process handles them.";
     const fix =
       "Start the consumer with consumer.start() or inbox run. If it has ended, its log says why. " +
-      (rows.every(({ routes }) => routes !== undefined)
-        ? ""
-        : "Without a declared consumer, an HTTP receiver needs receiver.work(), and process and sqsLambda need inbox.work(handler). ") +
+      withoutRoutesAdvice(
+        strays.filter((one) => one.isWaiting && rows.some((row) => row.consumer === one.consumer)),
+      ) +
       `${checkSchedule} If the consumer is running, its handlers may hold its whole pool: look for a lock on your tables.` +
       (commands.length > 0 ? " If the consumer only runs in a replay, run that replay again:" : "");
     return ifAny(partsOf(rows), (list) =>

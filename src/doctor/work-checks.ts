@@ -5,6 +5,7 @@ import { partName, partWords, type PausedPart } from "../store/queue/part-pauses
 import type { QueueStatus } from "../store/queue/queue-status.ts";
 import { countedPart, ifAny, type Check, type Part, type Problem } from "./check.ts";
 import { giveUpAdvice, giveUpCommands, stuckChecks } from "./stuck-checks.ts";
+import { withoutRoutesAdvice } from "./unrouted-problem.ts";
 
 /** What waits, and will not go on by itself. */
 export const workChecks = {
@@ -74,9 +75,7 @@ export const workChecks = {
   "part-paused": ({ pausedParts }) =>
     pauseProblem(
       pausedParts,
-      pausedParts.some(({ disobeying }) => disobeying > 0)
-        ? "A process of a release before 0.7.0 is running, and does not obey such a pause. Stop or upgrade it, or it goes on."
-        : `A paused route applies no message, and a paused destination gets no effect. What is stored or at a broker waits until someone resumes it.${pausedParts.some(({ route }) => route !== undefined) ? ` Messages of other routes can wait behind stored ones with their key. ${turnAwayAdvice}` : ""}`,
+      `A paused route applies no message, and a paused destination gets no effect. What is stored or at a broker waits until someone resumes it.${pausedParts.some(({ route }) => route !== undefined) ? ` Messages of other routes can wait behind stored ones with their key. ${turnAwayAdvice}` : ""}`,
     ),
 
   ...stuckChecks,
@@ -101,11 +100,11 @@ export const workChecks = {
     ),
 
   /** Messages or effects in quarantine wait for a decision. */
-  "quarantine-open": ({ queues }) =>
+  "quarantine-open": ({ queues, strays }) =>
     ifAny(counts(queues, "quarantined"), (list) => ({
       problem: `Someone has to decide about what is in quarantine: ${list}.`,
       why: "It could not be processed, and is not tried again by itself.",
-      fix: "See what went wrong, then retry, repair or discard it:",
+      fix: `${withoutRoutesAdvice(strays.filter((one) => one.isQuarantined))}See what went wrong, then retry, repair or discard it:`,
       commands: ["inbox quarantine list --groups"],
     })),
 
