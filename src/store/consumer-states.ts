@@ -33,7 +33,7 @@ export interface ConsumerState {
 
 const isAlive = "w.closed_at is null and w.lease_until > statement_timestamp()";
 const isFailure = "t.outcome in ('failed', 'conflict', 'rejected', 'late')";
-/** Processes of 0.1.0 do not write the time. */
+/** Rows that 0.1.0 wrote have no time. */
 const lastAt = "coalesce(t.last_at, least(t.minute + interval '1 minute', statement_timestamp()))";
 
 /** A consumer that has never had a worker, such as an archive, applies nothing. Its failures have ended when it stores again. */
@@ -99,7 +99,7 @@ interface StateRow extends Pick<ConsumerState, "consumer" | "lastAppliedMs" | "p
   readonly lastWereIgnored: boolean;
 }
 
-// For failures that no run or worker has judged: those of calls, and of processes that have ended or are of an older release.
+// For failures that no run or worker has judged: those of calls, and of processes that have ended.
 const leastFailures = 10;
 
 /** The state of each consumer. `inbox status`, `inbox doctor` and the console all read it here, so they agree. */

@@ -5,7 +5,7 @@ import { addToTallySql, tallyValues, type OutcomeCount } from "./tally.ts";
 
 /**
  * `taken`: a new delivery was applied, stored, quarantined or known already. `passed`: a request has passed the route's checks. `unstored`: it
- * was turned away after that. Release 0.7.0 would take `refused` for a sign that no request passes. `ignored`: no handler took it.
+ * was turned away after that. `ignored`: no handler took it.
  */
 export type RouteOutcome =
   | "taken"

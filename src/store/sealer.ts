@@ -265,9 +265,7 @@ function headersIn(text: string): Omit<Body, "payload"> {
 /** Origin, topic and delivery are stored among the headers, so that they are encrypted with them. A header with such a name that came is left out. */
 const originName = ":origin";
 const deliveryName = ":delivery";
-/** Releases before 0.9.0 give this one to handlers, which may forward it. So it has a name that every broker accepts. */
 const topicName = "inbox-origin-topic";
-/** The same holds for this one, before 0.11.0. */
 const handlerName = "inbox-has-handler";
 
 const withOwn = (headers: object, name: string, value: string | undefined): object =>

@@ -37,7 +37,7 @@ export function driverFor(pool: unknown, options: PgDriverOptions = {}): Driver 
     case "orm":
       throw wrong(
         `a ${kindOf(given)?.name} object`,
-        "Give a pool of the inbox's own, and the ORM to createInbox({ orm }).",
+        "Give a pool of the inbox's own, and the ORM to defineConsumer({ orm }).",
       );
     case "query object":
     case "other":

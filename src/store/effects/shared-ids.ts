@@ -29,21 +29,20 @@ select e.digest, e.family, e.id, false
 on conflict do nothing
 returning replace(k.digest::text, '-', '') as digest, k.shares_id as "sharesId"`;
 
-/** By `worker_open`. Relays before 0.3.0 always send the id. */
-const olderRelaysSql = `
-select case when bool_or(w.lease_until > statement_timestamp()) then 'running' when count(*) > 0 then 'dead' else 'none' end
-  from inbox.worker w where w.queue = '>' and w.closed_at is null and w.release is null`;
+/** By `worker_open`. A relay before 0.3.0 that was killed has left such a row. Those relays always sent the id. */
+const killedOldRelaySql = `
+select exists (select from inbox.worker w where w.queue = '>' and w.closed_at is null and w.release is null)`;
 
 /**
- * By `effect_key_reserves` and `attempt_digest`. An effect keeps its id if an older relay ($4) has tried it, has died and may have
- * tried it, or still runs.
+ * By `effect_key_reserves` and `attempt_digest`. An effect keeps its id if an older relay has tried it, or was killed ($4) and may have
+ * tried it.
  */
 const sharingSql = `
 select replace(e.digest::text, '-', '') as digest
   from unnest($1::text::uuid[], $2::text::uuid[], $3::text::uuid[]) as e (digest, family, id)
- where (select earlier.family from inbox.effect_key earlier where earlier.reserves = e.id) <> e.family and $4::text <> 'running'
+ where (select earlier.family from inbox.effect_key earlier where earlier.reserves = e.id) <> e.family
    and not exists (select from inbox.attempt a
-                    where a.digest = e.digest and (a.code is distinct from 'crashed' or $4::text = 'dead') offset 0)`;
+                    where a.digest = e.digest and (a.code is distinct from 'crashed' or $4::boolean) offset 0)`;
 
 /** By `effect_key_pkey`. A choice that was made before stays. */
 const chooseSql = `
@@ -71,9 +70,9 @@ export async function reserveIds(
     ({ digest, fingerprint }) => !reserved.has(digest) && fingerprint.mode !== convertedEffectMode,
   );
   if (others.length === 0) return new Set();
-  const olderRelays = await onlyValue<string>(query(store, olderRelaysSql));
+  const wasKilled = await onlyValue<boolean>(query(store, killedOldRelaySql));
   const [digests, families, ids] = keyDigestsOf(destination, others);
-  const sharing = await query<{ digest: string }>(store, sharingSql, [digests, families, ids, olderRelays]);
+  const sharing = await query<{ digest: string }>(store, sharingSql, [digests, families, ids, wasKilled]);
   const shared = hexArray(sharing.map(({ digest }) => digest));
   const chosen = await queryCommitted<KeyRow>(store, chooseSql, [digests, families, shared]);
   return new Set(chosen.filter(({ sharesId }) => sharesId).map(({ digest }) => digest));

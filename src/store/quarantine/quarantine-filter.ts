@@ -8,7 +8,7 @@ import { hasValue, soughtValue, type Decoding } from "../decoded-values.ts";
 
 /** Which rows of quarantine. Everything that is given must match. Without a filter: all open rows. */
 export interface QuarantineFilter extends QueueFilter {
-  /** Only messages of this route, also under its former names. For the lower-level calls, give the name of a source. */
+  /** Only messages of this route, also under its former names. It may also be a stored name that no route has. */
   readonly route?: string | undefined;
   /** Only with this code, such as `payload-conflict`. */
   readonly code?: string | undefined;

@@ -30,7 +30,7 @@ select distinct n.route
  where n.route in (select route from said) or n.source in (select source from spared) or n.source in (select source from called)
  order by n.route`;
 
-/** Finds the routes that make a consumer failing. Empty if it has no routes, or if only processes before 0.7.0 could tell. */
+/** Finds the routes that make a consumer failing. Empty if no process has reported its routes. */
 export async function failingRoutes(store: StoreCore, consumer: string): Promise<readonly string[]> {
   const names = (await readRouteNames(store)).all.filter((name) => name.consumer === consumer);
   if (names.length === 0) return [];

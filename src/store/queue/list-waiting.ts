@@ -64,7 +64,7 @@ export interface WaitingRow {
 
 /** Which waiting messages and effects. Everything that is given must match. */
 export interface WaitingFilter extends QueueFilter {
-  /** Only messages of this route, also under its former names. For the lower-level calls, give the name of a source. */
+  /** Only messages of this route, also under its former names. It may also be a stored name that no route has. */
   readonly route?: string | undefined;
   /** Only in this state. */
   readonly state?: WaitingState | undefined;

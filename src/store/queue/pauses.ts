@@ -20,10 +20,7 @@ const saysPause = ([last]: readonly { readonly kind: string }[]): boolean => las
 export const isPaused = async (store: StoreCore, consumer: string): Promise<boolean> =>
   saysPause(await query(store, lastSql, [consumer]));
 
-/**
- * The condition of `decision_part_pause`. Releases before 0.7.0 take the kind `pause` for that of a whole consumer, so parts have kinds
- * of their own.
- */
+/** The condition of `decision_part_pause`. The kind `pause` is that of a whole consumer. */
 export const isAboutPart =
   "d.kind in ('pause-route', 'resume-route', 'pause-destination', 'resume-destination')";
 

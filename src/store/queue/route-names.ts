@@ -31,7 +31,7 @@ export class RouteNames {
     this.#routes = new Map(all.map(({ consumer, source, route }) => [`${consumer}\0${source}`, route]));
   }
 
-  /** Returns `undefined` for an effect, and for a message of the lower-level calls. */
+  /** Returns `undefined` for an effect, and for a message under a name that no route has. */
   of({ consumer, source }: Stored): string | undefined {
     return source === undefined ? undefined : this.#routes.get(`${consumer}\0${source}`);
   }

@@ -19,8 +19,7 @@ import { readRouteNames, type RouteName } from "./route-names.ts";
  * or by `close`.
  *
  * With many schemas, a refused request has no tenant. The schema `inbox` shows all refusals, and what the route took in
- * all schemas. A tenant's schema shows what the route took there. The lower-level calls have no routes, so their receivers
- * only log refusals.
+ * all schemas. A tenant's schema shows what the route took there.
  */
 export interface RouteTraffic {
   /** The consumer's name. */

@@ -43,7 +43,7 @@ export interface StoredFailure {
   readonly deferrals: number;
 }
 
-/** Returns the columns that store a state. Release 0.8.0 reads only `code` and `deferrals`, so these say as much of it as they can. */
+/** Returns the columns that store a state. `webhook_state` tells it from all three. */
 export function columnsOf(state: FailedState, { code, counts, deferrals }: StoredFailure): StateColumns {
   const isSpared = code === "consumer-failing";
   if (code === "handler-deferred") return { code, deferrals: 0 };

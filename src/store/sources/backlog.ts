@@ -18,10 +18,10 @@ export interface BacklogReport {
   readonly isSettling: boolean;
   /** Whether the same delivery has been the oldest in its hand for too long. */
   readonly isHeldUp: boolean;
-  /** Whether it has deliveries in hand, or has settled one within its `stalledAfterMs`. Releases before 0.5.0 do not say. */
+  /** Whether it has deliveries in hand, or has settled one within its `stalledAfterMs`. Missing if it cannot tell. */
   readonly isWorking?: boolean;
-  /** The parts that have unsettled messages. Releases before 0.9.0 do not say. */
-  readonly waiting?: readonly Pick<StandingPart, "name" | "messages">[];
+  /** The parts that have unsettled messages. */
+  readonly waiting: readonly Pick<StandingPart, "name" | "messages">[];
 }
 
 /** What all workers of a source see together. */
@@ -31,8 +31,8 @@ export interface SourceBacklog {
   readonly standing: readonly StandingPart[];
   /** Whether a worker settles messages, and none is held up. */
   readonly drains: boolean;
-  /** About how many messages are not settled, if a worker says so. */
-  readonly messages: number | undefined;
+  /** About how many messages are not settled. */
+  readonly messages: number;
 }
 
 /**
@@ -98,7 +98,7 @@ interface Reader {
 
 /**
  * Judges sources from the broker's side. A part stands still only for as long as every running worker says so, because only the one that
- * reads it knows that it is busy. A source is left out while one of its workers cannot tell, as those before 0.4.0 cannot.
+ * reads it knows that it is busy. A source is left out while one of its workers cannot tell.
  *
  * In a queue, a worker that is held up needs no agreement. RabbitMQ and SQS do not show its messages to the other workers. NATS does,
  * but the others restart their count whenever they settle a message of their own.
@@ -122,14 +122,15 @@ export async function listBacklogs(
  * Each worker counts the whole source. In a queue, it may not see what the others have in hand, so the largest count is the closest.
  * In a partition, the smallest is: only its reader knows what was settled since the last commit.
  */
-function countWaiting(reports: readonly BacklogReport[]): number | undefined {
-  const known = reports.map(({ waiting }) => waiting).filter((parts) => parts !== undefined);
-  if (known.length === 0) return undefined;
+function countWaiting(reports: readonly BacklogReport[]): number {
   let total = 0;
-  for (const [name, views] of groupBy(known.flat(), (part) => part.name)) {
+  for (const [name, views] of groupBy(
+    reports.flatMap(({ waiting }) => waiting),
+    (part) => part.name,
+  )) {
     const counts = views.map(({ messages }) => messages);
     if (name === "") total += Math.max(...counts);
-    else if (views.length === known.length) total += Math.min(...counts);
+    else if (views.length === reports.length) total += Math.min(...counts);
   }
   return total;
 }

@@ -61,7 +61,7 @@ export interface ReportAnswer {
   readonly erased: string | undefined;
 }
 
-/** Begins a `tryNow` that only ends the pauses. Relays before 0.5.0 also make the effects that failed due. */
+/** Begins a `tryNow` that only ends the pauses. Any other `tryNow` also makes the effects that failed due. */
 export const onlyPauses = "pauses ";
 
 /** Resolves with false if no relay is running. */
