@@ -1,7 +1,7 @@
 import { InboxError } from "../errors.ts";
 import type { Answer } from "../inbox/calls/answers.ts";
 import { rollsBack, statementsOf, type HandlerContext, type MessageHandler } from "../inbox/handler.ts";
-import { Refused } from "../inbox/failure/failure-policy.ts";
+import { Refused } from "../inbox/failure/failure.ts";
 import { slipIn } from "../inbox/handlers/dropped-work.ts";
 import { isNotTaken, notTakenResult } from "../inbox/handlers/ignoring.ts";
 import { notesOf } from "../message/create-message.ts";

@@ -7,7 +7,6 @@ import { checkStore } from "../store/check-store.ts";
 import { storeWith } from "../store/transaction/orm-transaction.ts";
 import { KeyOwners } from "./attempt/key-owners.ts";
 import { Upkeep } from "./maintenance/upkeep.ts";
-import { answerCaller } from "./failure/answer-caller.ts";
 import { Suspects } from "./crash/suspects.ts";
 import { DroppedWork } from "./handlers/dropped-work.ts";
 import { createHandlerUsage } from "./handlers/handler-usage.ts";
@@ -61,7 +60,7 @@ export function createContext(options: EngineOptions, role: Role, share: Share):
     lastClaim: { keysParked: false },
     sharing: new Sharing(settings, pace, keyOwners),
     recent: new RecentOutcomes(),
-    failures: answerCaller,
+    keeper: undefined,
     upkeep,
     tally,
     ids,

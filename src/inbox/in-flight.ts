@@ -2,12 +2,12 @@ import { AsyncResource } from "node:async_hooks";
 import { InboxError } from "../errors.ts";
 import { wholeDeliveryOf } from "../message/copies.ts";
 import { hasSecondId } from "./claim/second-id.ts";
-import { quarantineDoubtful } from "./failure/quarantine-doubtful.ts";
+import { conclude } from "./path/conclude.ts";
 import type { Item } from "./item.ts";
 import type { Copies, LaneContext } from "./lane-context.ts";
 import type { Processed } from "./outcome.ts";
 import { notBegun } from "./run/acknowledgements.ts";
-import { settle } from "./settle.ts";
+import { finish } from "./path/finish.ts";
 import { ignoring } from "./handlers/ignoring.ts";
 import { isSame } from "./identify.ts";
 
@@ -81,9 +81,9 @@ export class InFlight implements Copies {
       if (line !== undefined) lines.add(line);
       follower.state = "gone";
       const answer = answerFor(context, item, { leader, processed });
-      if (answer !== undefined) settle(context, item, answer);
+      if (answer !== undefined) finish(context, item, answer);
       else if (isFloodedConflict(item, leader, processed) && ignoring(context, item) === false)
-        void quarantineDoubtful(context, { item, doubt: "conflict" });
+        void conclude(context, { at: "doubt", batch: [item], doubt: "conflict" });
       else {
         follower.state = "free";
         if (line?.has(follower) !== true) this.#place(follower);

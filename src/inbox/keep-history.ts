@@ -3,7 +3,7 @@ import { withoutCredentials } from "../message/credential-headers.ts";
 import { historyStatement, type HistoryOutcome } from "../store/history/keep.ts";
 import type { StoredMessage } from "../store/queue/stored-message.ts";
 import type { Statement } from "../store/statement.ts";
-import { storedMessage } from "./failure/put-off.ts";
+import { storedMessage } from "./stored-message.ts";
 import { idDigestOf, type Batch, type Item } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
 

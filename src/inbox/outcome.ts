@@ -26,3 +26,10 @@ export interface Processed<Result = unknown> {
   /** The number of failed attempts so far, if this one failed. */
   readonly attempts?: number | undefined;
 }
+
+/** An answer that makes the caller, or the broker, deliver the message again. */
+export interface TryLater extends Processed<never> {
+  readonly settle: "retry";
+  readonly retryAfterMs: number;
+  readonly error: Error;
+}

@@ -1,12 +1,11 @@
-// The five steps of an attempt, in their order: begin, claim, handle, commit, answer.
+// The four steps of an attempt, in their order: begin, claim, handle, commit.
 import { hasCode, ignore } from "../../errors.ts";
 import { publish } from "../../observe/events.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { busyLoop } from "../../util/busy-loop.ts";
 import { mayBegin } from "../calls/begin-limit.ts";
 import type { Claimed } from "../claim/claiming.ts";
-import { answerKnown } from "../claim/known.ts";
-import { Blame, blameOf } from "../failure/blame.ts";
+import { Blame, blameOf } from "./blame.ts";
 import { runAfterCommit } from "../handlers/after-commit.ts";
 import { Interrupt } from "../handlers/interrupt.ts";
 import {
@@ -21,7 +20,6 @@ import { OutOfTurn } from "../handlers/turns.ts";
 import { waitForHandler } from "../handlers/wait-for-handler.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { settle } from "../settle.ts";
 import { checkLines, GivesWay, isOnTrial } from "../stored-webhooks/give-way.ts";
 import { mayBeStored } from "../stored-webhooks/webhook-rules.ts";
 import type { Attempt, Begun, Claim } from "./attempt-progress.ts";
@@ -73,11 +71,12 @@ export async function claim({ context, claiming, keys }: Attempt, begun: Begun):
  * Answers the duplicates, and then gets the key for the new messages. In the other order, a duplicate would wait for a key that it does not
  * need. The pause is read last, because it may have begun during the wait for the key. Resolves with how many messages are new.
  */
-export async function finishClaim({ context, given, keys, handles }: Attempt, claim: Claim): Promise<number> {
+export async function finishClaim(attempt: Attempt, claim: Claim): Promise<number> {
+  const { context, given, keys, handles } = attempt;
   const { tx, claimed } = claim;
   const beginning = tx.begun();
   if (beginning !== undefined) await beginning;
-  const fresh = noteClaim(context, claim);
+  const fresh = noteClaim(attempt, claim);
   checkLines(tx, given, claimed);
   if (!handles || fresh === 0) return fresh;
   if (keys !== undefined && !tx.hasKeys()) await keys.wait.lock(tx, false);
@@ -136,22 +135,14 @@ export async function commit(attempt: Attempt, { tx, batch, claimed }: Claim, wo
   if (work.callbacks.length > 0) await runAfterCommit(context, work.callbacks, { turn, lane });
 }
 
-/**
- * Frees the key, so that a caller's next message finds it free, and gives the messages of the committed transaction their outcomes. After a
- * crash here the broker delivers them again, and their claims show that they are done.
- */
-export function answer({ context, keys }: Attempt, { ran, results, behind }: Work): void {
-  keys?.end();
-  for (let i = 0; i < ran.length; i++)
-    settle(context, ran[i]!, { outcome: "applied", settle: "ack", result: results[i] });
-  for (const item of behind) settle(context, item, { outcome: "stored", settle: "ack", waitsFor: "key" });
-}
-
-/** Answers the messages that were known. Returns how many need their handler. */
-function noteClaim(context: LaneContext, { batch: { length: size }, claimed, sentAt }: Claim): number {
+/** Passes on the messages that were known. Returns how many need their handler. */
+function noteClaim(
+  { context, onKnown }: Attempt,
+  { batch: { length: size }, claimed, sentAt }: Claim,
+): number {
   const fresh = claimed.open.length - claimed.behind.size;
   publish("claimed", { consumer: context.name.consumer, size, fresh, ms: performance.now() - sentAt });
-  answerKnown(context, claimed.known);
+  onKnown(context, claimed.known);
   context.sharing.claimed(size, fresh);
   return fresh;
 }

@@ -72,7 +72,7 @@ export class KeyTurn {
 
   /** `undefined` if no message has a key, and no handler or callback has passed them on. */
   static of(context: LaneContext, batch: Batch): KeyTurn | undefined {
-    const { store, settings, failures } = context;
+    const { store, settings, keeper } = context;
     const keyed = batch.some(hasNoKey) ? batch.filter((item) => !hasNoKey(item)) : batch;
     const names = keyed.map((item) => lockNameOf(context, item));
     const callers = batch[0]!.caller?.turn.chain ?? none;
@@ -87,7 +87,7 @@ export class KeyTurn {
     if (seats === undefined) seatsOf.set(pool, (seats = new Map() as Seats));
     const turn = new KeyTurn(names.length === 1 ? names : [...new Set(names)], batch, seats);
     turn.#locks = context.keyOwners.locksOf(store.schema, turn.#names);
-    let waitMs = failures.keepsMessages ? shortWaitMs : settings.handlerTimeoutMs;
+    let waitMs = keeper !== undefined ? shortWaitMs : settings.handlerTimeoutMs;
     if (callers.length > 0) {
       turn.#callers = callers;
       if (lends) turn.#host = holder;

@@ -1,4 +1,4 @@
-import { partsOf } from "../failure/split.ts";
+import { partsOf } from "../batch-parts.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Lane } from "../worker/lanes.ts";

@@ -2,7 +2,7 @@ import type { InboxError } from "../../errors.ts";
 import { withData } from "../../message/create-message.ts";
 import type { Message } from "../../message/message.ts";
 import { validateData } from "../../message/schema.ts";
-import { parksKey } from "../failure/blocked-keys.ts";
+import { parksKey } from "../key-order.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { obstacles } from "../sharing/handler-profile.ts";

@@ -1,6 +1,6 @@
 import { recordLoneTimeout, sinceFirstTimeout } from "../../store/queue/lone-timeouts.ts";
-import { waitsInLane } from "../failure/blocked-keys.ts";
-import type { Failure } from "../failure/failure-policy.ts";
+import { waitsInLane } from "../key-order.ts";
+import type { Failure } from "../failure/failure.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { spareIfAllFailAnywhere } from "./spare.ts";
@@ -41,9 +41,9 @@ export async function judgeTimeout(
 }
 
 /** Whether a failed message is in the waiting queue, or is about to be stored there. */
-const waitsInQueue = ({ failures, settings }: LaneContext, item: Item): boolean =>
+const waitsInQueue = ({ keeper, settings }: LaneContext, item: Item): boolean =>
   item.pending !== undefined ||
-  (failures.keepsMessages ? !waitsInLane(settings, item) : item.request?.isInHand === true);
+  (keeper !== undefined ? !waitsInLane(settings, item) : item.request?.isInHand === true);
 
 /**
  * Ends the retries of a timeout or of 429 at a stated `maxElapsedMs`, although they use no attempts. As with any error, that does not

@@ -1,7 +1,7 @@
 import { showValue } from "../../message/show-value.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { isRefusal, type Failure } from "../failure/failure-policy.ts";
+import { isRefusal, type Failure } from "../failure/failure.ts";
 
 /** Returns the failure as it is, or one that uses up no attempt if nearly every message of the source fails. */
 export function spareIfAllFail(context: LaneContext, item: Item, failure: Failure): Failure {

@@ -3,13 +3,13 @@ import { ignoringName } from "../../store/ledger/ignored.ts";
 import { hasFormerIdentity, takeFormerIdentities } from "../claim/former-identities.ts";
 import { judge } from "../claim/known.ts";
 import { noteIgnored } from "../claim/pass-ignored.ts";
-import { storedMessage } from "../failure/put-off.ts";
-import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
+import { storedMessage } from "../stored-message.ts";
+import { conclude } from "../path/conclude.ts";
 import { quarantineReceived } from "../failure/quarantine-received.ts";
 import { ignoringUnstored } from "../handlers/ignoring.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { announce } from "../report/announce.ts";
+import { announce, compareRoutes } from "../report/announce.ts";
 import { reportIfIgnored } from "../report/report-ignored.ts";
 import { join, knownResult, orBusy, quarantinedResult, type JoinedResult } from "./joined-result.ts";
 import { itemFor } from "./process-in-transaction.ts";
@@ -30,11 +30,12 @@ export async function acceptInTransaction(
   if (ignoringUnstored(context, item)) return acceptIgnored(context, tx, item);
   const { known, doubtful } = judge([item], await orBusy(joined.accept([storedMessage(item)])));
   if (doubtful[0] !== undefined) {
-    await quarantineDoubtful(context, doubtful[0]);
+    await conclude(context, { at: "doubt", batch: [item], doubt: doubtful[0].doubt });
     return quarantinedResult(item.processed);
   }
   const result = known[0] === undefined ? ({ outcome: "stored" } as const) : knownResult<never>(known[0]);
   announce(context, item, result);
+  compareRoutes(context, item, result);
   return result;
 }
 

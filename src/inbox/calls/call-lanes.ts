@@ -1,5 +1,5 @@
 import { AsyncResource } from "node:async_hooks";
-import { workLane } from "../attempt/work-lane.ts";
+import { workLane } from "../path/lane.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { createLanes, type Lane, type Lanes } from "../worker/lanes.ts";

@@ -2,7 +2,7 @@ import { isRejected, type Received } from "../../message/message.ts";
 import { within } from "../../util/within.ts";
 import { lockNameOf } from "../attempt/key-turn.ts";
 import { isStoreAway } from "../failure/classify-error.ts";
-import { keyHeld } from "../failure/not-at-fault.ts";
+import { giveBack } from "../path/conclude.ts";
 import { noteBusy } from "../failure/note-busy.ts";
 import { quarantineReceived } from "../failure/quarantine-received.ts";
 import { keyOf, type Item } from "../item.ts";
@@ -146,7 +146,8 @@ export class Calls {
     const isInside =
       key !== undefined && turn.chain.some(({ batch }) => batch.some((one) => keyOf(one) === key));
     const copy = context.inFlight.copyOf(item);
-    if (isInside && copy !== undefined && copy.caller?.turn !== turn) keyHeld(context, item);
+    if (isInside && copy !== undefined && copy.caller?.turn !== turn)
+      giveBack(context, [item], { hindrance: "key-held" });
     // The copy of a handler that gave way may be waiting for the key that this handler has again.
     else if (copy?.caller?.turn.batch.length === 0 && copy.caller.turn !== turn && beginInside === alone)
       alone(item);

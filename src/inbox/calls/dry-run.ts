@@ -3,7 +3,7 @@ import { codeOf, InboxError } from "../../errors.ts";
 import { errorToStore, withoutSecrets } from "../../message/error-text.ts";
 import { isRejected } from "../../message/message.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
-import { blameOf } from "../failure/blame.ts";
+import { blameOf } from "../attempt/blame.ts";
 import { Interrupt } from "../handlers/interrupt.ts";
 import { readPayloads } from "../attempt/read-payloads.ts";
 import { firstFailed, runHandlers, type Stage } from "../handlers/run-handlers.ts";

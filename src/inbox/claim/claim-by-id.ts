@@ -1,6 +1,6 @@
 import { ignore } from "../../errors.ts";
 import type { ClaimTransaction } from "../../store/transaction/lane-transaction.ts";
-import { storedMessage } from "../failure/put-off.ts";
+import { storedMessage } from "../stored-message.ts";
 import { withResults } from "./kept-results.ts";
 import type { Claiming } from "./claiming.ts";
 import { judge } from "./known.ts";
@@ -15,7 +15,7 @@ export const claimById: Claiming<ClaimTransaction> = {
     const claiming = tx.claim(batch);
     // A key can stay parked for days. Meanwhile, workers send this question with the claim, and save a round trip.
     const asked =
-      context.lastClaim.keysParked && context.failures.keepsMessages
+      context.lastClaim.keysParked && context.keeper !== undefined
         ? findParked(context, tx, batch)
         : undefined;
     asked?.catch(ignore);

@@ -1,6 +1,6 @@
 import type { LogMove } from "../../store/logs/follow.ts";
 import { standing, type RecordPosition } from "../../store/logs/log-position.ts";
-import { storedMessage } from "../failure/put-off.ts";
+import { storedMessage } from "../stored-message.ts";
 import type { Batch, Item } from "../item.ts";
 import type { Claiming } from "./claiming.ts";
 import type { Known } from "./known.ts";

@@ -1,6 +1,6 @@
 import { ignore, InboxError } from "../../errors.ts";
 import type { ClaimTransaction } from "../../store/transaction/lane-transaction.ts";
-import type { Doubtful } from "../failure/quarantine-doubtful.ts";
+import type { Doubtful } from "./known.ts";
 import type { Batch, Item } from "../item.ts";
 import type { VersionsProtection } from "../protection.ts";
 import { readVersion, type EntityVersion } from "./read-version.ts";

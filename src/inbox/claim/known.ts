@@ -1,11 +1,6 @@
-import { InboxError } from "../../errors.ts";
+import type { InboxError } from "../../errors.ts";
 import type { NotNew, Seen } from "../../store/ledger/claim.ts";
-import { leave } from "../failure/blocked-keys.ts";
-import { busy, failUncounted } from "../failure/not-at-fault.ts";
-import type { Doubtful } from "../failure/quarantine-doubtful.ts";
 import type { Batch, Item } from "../item.ts";
-import type { LaneContext } from "../lane-context.ts";
-import { settle } from "../settle.ts";
 import { hasPayload } from "../../message/same-payload.ts";
 
 /**
@@ -19,6 +14,14 @@ export interface Known {
   readonly as: "duplicate" | "superseded" | "stored" | "gone" | "not-held" | "log-lost" | "log-gap";
   /** What the handler returned for the first copy of a duplicate, if the consumer keeps results. */
   readonly result?: unknown;
+}
+
+/** Why a message must not run until someone has decided about it. */
+export type Doubt = "conflict" | "late" | InboxError;
+
+export interface Doubtful {
+  readonly item: Item;
+  readonly doubt: Doubt;
 }
 
 /** Sorts a batch by what the ledger says about it. */
@@ -41,29 +44,9 @@ export function judge(
   return { fresh, known, doubtful };
 }
 
-/** Gives messages their outcomes that need no work. */
-export function answerKnown(context: LaneContext, known: readonly Known[]): void {
-  for (const { item, as, result } of known) {
-    if (as === "stored") settle(context, item, { outcome: as, settle: "ack" });
-    else if (isDone(as)) {
-      // `leaveQueue` settles messages of the queue.
-      const outcome = { outcome: as, settle: "ack" } as const;
-      if (item.pending === undefined)
-        settle(context, item, result === undefined ? outcome : { ...outcome, result });
-    } else if (as === "gone") busy(context, item);
-    else if (as === "not-held") leave(context, item);
-    else failUncounted(context, [item], new InboxError(as, logTexts[as]));
-  }
-}
-
 /** Whether a message needs no work any more. */
 export const isDone = (as: Known["as"]): as is "duplicate" | "superseded" =>
   as === "duplicate" || as === "superseded";
-
-const logTexts = {
-  "log-lost": "Another process reads this message's partition now. It applies the message.",
-  "log-gap": "The record before this one is not done. This one waits for it.",
-} as const;
 
 /** What the ledger says about a message that is not new. */
 export type Judgement = "duplicate" | "stored" | "conflict" | "late" | "gone";

@@ -8,46 +8,41 @@ import type { Chain } from "../../store/transaction/chain.ts";
 import type { JoinedTransaction } from "../../store/transaction/joined-transaction.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { InboxStatement } from "../../store/transaction/own-role.ts";
-import { afterFailedClaim } from "../failure/after-rollback.ts";
-import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
 import { ignoring } from "../handlers/ignoring.ts";
 import type { Batch, Item } from "../item.ts";
 import { historyOf } from "../keep-history.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { storeAway } from "../outage/store-away.ts";
-import { settle } from "../settle.ts";
 import { claimByOffset } from "./claim-by-offset.ts";
 import { claimFromQueue } from "./claim-from-queue.ts";
-import { answerKnown } from "./known.ts";
+import type { Recorded } from "../path/steps.ts";
+import type { Known } from "./known.ts";
 
-/** Settles the messages of a batch that no handler takes, or some of them. Returns what to try next, in order. Never rejects. */
+/** Notes the messages of a batch that no handler takes, or some of them. `next` follows whatever its `step` leaves to try. Never rejects. */
 export async function passIgnored(
   context: LaneContext,
   batch: Batch,
   chain: Chain | undefined,
-): Promise<readonly Batch[]> {
+): Promise<Recorded & { readonly known?: readonly Known[] }> {
   const answers = batch.map((item) => ignoring(context, item));
   const change = answers.findIndex((answer) => answer !== answers[0]);
   // A log moves forward in order, and a message in quarantine may hold up the later ones of its key.
   const isInOrder = batch[0]!.position !== undefined || answers.some((answer) => typeof answer === "object");
-  if (isInOrder && change > 0) return [batch.slice(0, change), batch.slice(change)];
-  if (typeof answers[0] === "object") {
-    await quarantineDoubtful(context, { item: batch[0]!, doubt: answers[0] });
-    return [];
-  }
+  if (isInOrder && change > 0) return { next: [batch.slice(0, change), batch.slice(change)] };
+  if (typeof answers[0] === "object") return { step: { at: "doubt", batch: [batch[0]!], doubt: answers[0] } };
   const ignored = batch.filter((item) => item.ignoring === true);
   const rest = batch.filter((item) => item.ignoring !== true);
   let tx: LaneTransaction | undefined;
   try {
     tx = await beginIgnoring(context, chain);
-    const noted = await commitIgnored(context, tx, ignored);
+    const { noted, known } = await commitIgnored(context, tx, ignored);
     for (const [item, isFirst] of noted) if (!isFirst) await forgetFailures(context, item);
-    for (const [item, isFirst] of noted)
-      settle(context, item, { outcome: isFirst ? "applied" : "duplicate", settle: "ack" });
-    return [rest];
+    const endings = [...noted].map(([item, isFirst]) => ({
+      item,
+      processed: { outcome: isFirst ? "applied" : "duplicate", settle: "ack" } as const,
+    }));
+    return { known, endings, next: [rest] };
   } catch (error) {
-    const open = ignored.filter(({ processed }) => processed === undefined);
-    return [...(await (tx === undefined ? storeAway : afterFailedClaim)(context, open, error)), rest];
+    return { step: { at: tx === undefined ? "begin" : "claim", batch: ignored, error }, next: [rest] };
   }
 }
 
@@ -67,8 +62,8 @@ async function removeDeclinedCopy(
  * The sender of an ignored repeat does not come again, so its earlier failures must not be reported. If a copy is left, a worker decides
  * about it now: another release may have stored it for a handler. Never rejects.
  */
-async function forgetFailures({ store, name, settings, failures }: LaneContext, item: Item): Promise<void> {
-  if (failures.keepsMessages) return;
+async function forgetFailures({ store, name, settings, keeper }: LaneContext, item: Item): Promise<void> {
+  if (keeper !== undefined) return;
   try {
     await forgetAwaited(store, name.consumer, item.digest);
     if (item.copy !== undefined)
@@ -85,12 +80,12 @@ export const beginIgnoring = (
 ): Promise<LaneTransaction> =>
   store.begin(ignoringName(name), { ...settings.transaction, isolation: "read committed", chain });
 
-/** Takes ignored copies out of their queue or log, notes them, and ends the transaction. Resolves as `noteIgnored` does. */
+/** Takes ignored copies out of their queue or log, notes them, and ends the transaction. `noted`: see `noteIgnored`. */
 export async function commitIgnored(
   context: LaneContext,
   tx: LaneTransaction,
   batch: Batch,
-): Promise<ReadonlyMap<Item, boolean>> {
+): Promise<{ readonly noted: ReadonlyMap<Item, boolean>; readonly known: readonly Known[] }> {
   const { store } = context;
   const { pending, position } = batch[0]!;
   const claiming = pending !== undefined ? claimFromQueue : position && claimByOffset;
@@ -107,8 +102,7 @@ export async function commitIgnored(
     };
     const noted = await noteIgnored(context, noting, open);
     await tx.commit();
-    answerKnown(context, known);
-    return noted;
+    return { noted, known };
   } catch (error) {
     await tx.rollback(error);
     throw error;

@@ -1,70 +1,15 @@
-import { setTimeout as sleep } from "node:timers/promises";
-import { hasCode, ignore, InboxError } from "../../errors.ts";
+import { hasCode, ignore } from "../../errors.ts";
 import { openWitness, type Witness } from "../../store/witness.ts";
-import type { Blame } from "../failure/blame.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { failedAlone } from "../failure/failed-alone.ts";
-import { partsOf, tellRetry } from "../failure/split.ts";
-import { storeAnswers, storeAway } from "../outage/store-away.ts";
+import { storeAnswers } from "../outage/store-answers.ts";
 import { createStoreWatch } from "../outage/store-watch.ts";
 
-/**
- * Decides what to try after the connection ended while handlers ran. A restart or a failover ends the
- * connection of every running message, so the message is first tried again alone, with a second connection
- * beside it as a witness. If the message loses its connection again, the witness shows whether the message
- * was the reason.
- *
- * If only the message's connection is lost, and the server is not shutting down, that uses an attempt. While the pool cannot
- * spare a second connection, no attempt is used, and the message waits longer after each loss. So with a pool of one
- * connection, it never reaches quarantine.
- *
- * A crash of the server uses an attempt only if the process was trying no other message in this way. After a crash, those
- * messages are tried one at a time, and the others wait with the code `busy`. Nobody can see who crashed the server, so a
- * message can lose an attempt through another process, or through a message of another route that had not lost a connection
- * before.
- */
-export async function connectionLost(
-  context: LaneContext,
-  batch: Batch,
-  blame: Blame,
-): Promise<readonly Batch[]> {
-  const { suspects, failures } = context;
-  const { failure } = blame;
-  // A server that stops does not end all of its connections at the same moment.
-  await sleep(100);
-  const alone = batch.length === 1;
-  const suspect = alone ? batch[0] : blame.item;
-  if (alone && suspect !== undefined && suspects.has(suspect)) {
-    const kind = (await isAtFault(context, failure)) ? "failure" : "environment";
-    return failedAlone(context, suspect, { thrown: failure, kind });
-  }
-  const answers = await storeAnswers(context.store);
-  if (answers) await context.afterOutage();
-  if (!answers && wasAnnounced(failure)) return storeAway(context, batch, failure);
-  if (suspect !== undefined) suspects.add(suspect);
-  // A caller's single message goes back to the caller, who delivers it again.
-  const parts = partsAround(batch, blame.item);
-  if (answers && (failures.keepsMessages || !alone)) return tellRetry(context, parts, failure);
-  const again = await storeAway(context, batch, failure);
-  return again.length === 0 ? [] : parts;
-}
-
-/**
- * The answers to several statements may be lost with the connection. Then the first message without an answer seems to be at fault, but it may
- * be any behind it. Halves find that one soon.
- */
-function partsAround(batch: Batch, first: Item | undefined): readonly Batch[] {
-  if (first === undefined) return partsOf(batch, undefined);
-  const behind = batch.slice(batch.indexOf(first) + 1);
-  return [...partsOf(batch, first).slice(0, 2), ...partsOf(behind, undefined)];
-}
-
 /** Whether the server said that it was stopping, or that it was recovering from the crash of another session. */
-const wasAnnounced = (error: unknown): boolean => hasCode(error, "57P01") || hasCode(error, "57P02");
+export const wasAnnounced = (error: unknown): boolean => hasCode(error, "57P01") || hasCode(error, "57P02");
 
 /** Whether a message that ran alone ended its connection, or crashed the server. */
-async function isAtFault(context: LaneContext, error: unknown): Promise<boolean> {
+export async function isAtFault(context: LaneContext, error: unknown): Promise<boolean> {
   const { witness } = context;
   if (witness === undefined) return false;
   if (await witness.stands()) return true;
@@ -76,7 +21,7 @@ async function isAtFault(context: LaneContext, error: unknown): Promise<boolean>
 
 /** Waits for the database. For a caller who does not wait, as long as for a connection. */
 function waitForAnswer(context: LaneContext, error: unknown): Promise<boolean> {
-  if (context.failures.keepsMessages) return context.waitForStore(error);
+  if (context.keeper !== undefined) return context.waitForStore(error);
   const patience = AbortSignal.timeout(context.settings.transaction.connectTimeoutMs);
   return createStoreWatch(context, patience).wait(error);
 }
@@ -121,15 +66,29 @@ function beginTurn(metCrash: boolean): Turn | undefined {
 }
 
 /**
- * Runs an attempt at a suspect alone in its route, with a witness beside it if the pool has a connection for one. If it is not the suspect's
- * turn, it is put off without using an attempt. Waiting here would stop its route for as long as a handler of another route runs.
+ * Runs an attempt at a suspect alone in its route, with a witness beside it if the pool has a connection for one. Resolves with `undefined`
+ * if it is not the suspect's turn. Waiting here would stop its route for as long as a handler of another route runs.
+ *
+ * A restart or a failover ends the
+ * connection of every running message, so the message is first tried again alone, with a second connection
+ * beside it as a witness. If the message loses its connection again, the witness shows whether the message
+ * was the reason.
+ *
+ * If only the message's connection is lost, and the server is not shutting down, that uses an attempt. While the pool cannot
+ * spare a second connection, no attempt is used, and the message waits longer after each loss. So with a pool of one
+ * connection, it never reaches quarantine.
+ *
+ * A crash of the server uses an attempt only if the process was trying no other message in this way. After a crash, those
+ * messages are tried one at a time, and the others wait with the code `busy`. Nobody can see who crashed the server, so a
+ * message can lose an attempt through another process, or through a message of another route that had not lost a connection
+ * before.
  */
-export async function besideWitness(
+export function besideWitness(
   context: LaneContext,
   item: Item,
   attempt: (context: LaneContext) => Promise<readonly Batch[]>,
-): Promise<readonly Batch[]> {
-  const next = await context.alone(async () => {
+): Promise<readonly Batch[] | undefined> {
+  return context.alone(async () => {
     const turn = beginTurn(context.suspects.metCrash(item));
     if (turn === undefined) return undefined;
     const opened = await spareWitness(context);
@@ -152,6 +111,4 @@ export async function besideWitness(
       await close();
     }
   });
-  const text = "The database has crashed, so the messages that were running then are tried one at a time.";
-  return next ?? failedAlone(context, item, { thrown: new InboxError("busy", text), kind: "environment" });
 }

@@ -2,10 +2,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { CrashGuard, SuspectHandling } from "../../queue/crash-guard.ts";
 import type { Gate } from "../../queue/gate.ts";
 import type { Objection } from "../../queue/running-notes.ts";
-import { settleKnown } from "../claim/settle-known.ts";
-import { workLane } from "../attempt/work-lane.ts";
-import { failUncounted, leaseCheckMs, runningElsewhere } from "../failure/not-at-fault.ts";
-import { quarantineItem } from "../failure/quarantine-item.ts";
+import { peekAtClaims } from "../claim/peek.ts";
+import { workLane } from "../path/lane.ts";
+import { leaseCheckMs } from "../failure/hindrances.ts";
+import { withoutBlocked } from "../key-order.ts";
+import { concludeDoubtful, concludeKnown, giveBack, quarantineNow } from "../path/conclude.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { withoutWithdrawn } from "../outage/withdrawn.ts";
@@ -77,16 +78,17 @@ async function workWithCare(guard: CrashGuard, context: LaneContext, taken: Take
       if (typeof left !== "string") return left;
       objection = left;
     } catch (error) {
-      if (!(await context.waitForStore(error))) return failUncounted(context, batch, error);
+      if (!(await context.waitForStore(error)))
+        return giveBack(context, batch, { hindrance: "failed", error });
     }
   }
   const wanted = withoutWithdrawn(context, batch);
   if (wanted.length === 0) return;
   // Most redelivered messages were applied before the death. They need no care.
-  let suspects = fromQueue ? wanted : await gate.together(() => settleKnown(context, wanted));
+  let suspects = fromQueue ? wanted : await gate.together(() => withoutKnown(context, wanted));
   for (;;) {
     // A message whose key is blocked is not even quarantined before its turn.
-    suspects = context.failures.ready(suspects);
+    suspects = withoutBlocked(context, suspects);
     if (suspects.length === 0) return;
     if (objection === "undecided") return awaitLeases(context, { ...taken, batch: suspects });
     try {
@@ -94,15 +96,25 @@ async function workWithCare(guard: CrashGuard, context: LaneContext, taken: Take
       suspects = await guard.run(suspects, handlingOf(context, ofRoute, paused));
       if (paused.length > 0) return [...paused, ...suspects];
     } catch (error) {
-      if (!(await context.waitForStore(error))) return failUncounted(context, suspects, error);
+      if (!(await context.waitForStore(error)))
+        return giveBack(context, suspects, { hindrance: "failed", error });
     }
   }
+}
+
+/** Ends the messages that were applied before, and resolves with the new ones. If the claim fails, all count as new. */
+async function withoutKnown(context: LaneContext, batch: Batch): Promise<Batch> {
+  const claimed = await peekAtClaims(context, batch);
+  if (claimed === undefined) return batch;
+  concludeKnown(context, claimed.known);
+  const open = new Set([...claimed.open, ...(await concludeDoubtful(context, claimed.doubtful))]);
+  return batch.filter((item) => open.has(item));
 }
 
 /** Holds messages back for a moment. A single lane promises the order of arrival, so it waits with them, and then takes them again. */
 async function awaitLeases(context: LaneContext, { batch, stopping }: Taken): Promise<Batch | void> {
   if (context.settings.mostLanes > 1 || stopping.aborted)
-    return batch.forEach((item) => runningElsewhere(context, item));
+    return giveBack(context, batch, { hindrance: "running-elsewhere" });
   await context.aside(() => sleep(leaseCheckMs));
   return batch;
 }
@@ -130,10 +142,10 @@ function handlingOf(context: LaneContext, ofRoute: Gate, paused: Item[]): Suspec
       }
       return group.filter(({ processed }) => processed?.settle === "ack");
     },
-    crashed: (item, error, attempts) => quarantineItem(context, item, { code: "crashed", error, attempts }),
+    crashed: (item, error, attempts) => quarantineNow(context, item, { code: "crashed", error, attempts }),
     busy(item) {
       item.conflicts++;
-      runningElsewhere(context, item);
+      giveBack(context, [item], { hindrance: "running-elsewhere" });
     },
   };
 }

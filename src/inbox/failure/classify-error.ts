@@ -4,7 +4,7 @@ import { isRateLimited } from "../../queue/rate-limited.ts";
 import { isOutOfDate } from "../../store/drivers/pending.ts";
 import { isOutage } from "../../store/outage.ts";
 import type { InboxSettings } from "../options.ts";
-import { Refused } from "./failure-policy.ts";
+import { Refused } from "./failure.ts";
 
 export { hasWaitedInVain } from "../../store/drivers/pool-busy.ts";
 export { isStoreAway } from "../../store/outage.ts";

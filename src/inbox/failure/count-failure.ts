@@ -10,7 +10,7 @@ import {
 import { ignoring } from "../handlers/ignoring.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import type { Failure } from "./failure-policy.ts";
+import type { Failure } from "./failure.ts";
 import { storedError } from "./stored-error.ts";
 
 /** Only the ledger can tell later that a message has been applied. Nothing is lost if a copy that no handler takes does not come again. */
@@ -18,7 +18,7 @@ export const canBeAwaited = (context: LaneContext, item: Item): boolean =>
   context.settings.protect.kind === "ids" && ignoring(context, item) !== true;
 
 const isAwaited = (context: LaneContext, item: Item): boolean =>
-  !context.failures.keepsMessages && canBeAwaited(context, item);
+  context.keeper === undefined && canBeAwaited(context, item);
 
 /** Records a failed attempt that counts. Resolves with how many there are now. */
 export const countFailure = (

@@ -2,16 +2,15 @@ import type { LaneTransaction } from "../../store/transaction/lane-transaction.t
 import { isDone, type Known } from "../claim/known.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { settle } from "../settle.ts";
-import { leave } from "./blocked-keys.ts";
+import type { Ending } from "../path/steps.ts";
 
 /**
- * Takes those of the messages out of the waiting queue that need no work any more, and settles them. If that
+ * Takes those of the messages out of the waiting queue that need no work any more, and resolves with their endings. If that
  * fails, they stay there and are taken again. Never rejects.
  */
-export async function leaveQueue(context: LaneContext, known: readonly Known[]): Promise<void> {
+export async function leaveQueue(context: LaneContext, known: readonly Known[]): Promise<readonly Ending[]> {
   const done = known.filter(({ item, as }) => item.pending !== undefined && isDone(as));
-  if (done.length === 0) return;
+  if (done.length === 0) return [];
   const { store, name, settings } = context;
   let tx: LaneTransaction | undefined;
   try {
@@ -27,12 +26,14 @@ export async function leaveQueue(context: LaneContext, known: readonly Known[]):
     if (superseded.length > 0) await tx.finish(itemsOf(superseded), "superseded");
     if (applied.length > 0) await tx.finish(itemsOf(applied));
     await tx.commit();
-    for (const { item, as } of held)
-      settle(context, item, { outcome: as as "duplicate" | "superseded", settle: "ack" });
-    for (const { item } of done) if (gone.has(item.digest)) leave(context, item);
+    return done.map(({ item, as }) =>
+      gone.has(item.digest)
+        ? { item, staysIn: "queue" }
+        : { item, processed: { outcome: as as "duplicate" | "superseded", settle: "ack" } },
+    );
   } catch (error) {
     await tx?.rollback(error);
-    for (const { item } of done) leave(context, item);
+    return done.map(({ item }) => ({ item, staysIn: "queue" }));
   }
 }
 

@@ -6,7 +6,7 @@ import { allLocksOf } from "../attempt/key-turn.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { canBeAwaited } from "./count-failure.ts";
-import { RunningElsewhereError } from "./not-at-fault.ts";
+import { RunningElsewhereError } from "./hindrances.ts";
 
 /** A shorter wait is not worth a row. */
 const firstNoteMs = 3_000;

@@ -1,45 +1,25 @@
-import { storedOrigin } from "../../message/origin.ts";
 import { waitAfter } from "../../queue/wait-after.ts";
 import { putOffMessage, type PutOffAnswer } from "../../store/queue/put-off.ts";
-import type { StoredMessage } from "../../store/queue/stored-message.ts";
-import { hasMetHandler } from "../handlers/ignoring.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { settle } from "../settle.ts";
-import { leave, leaveFollowers, orderAfter } from "./blocked-keys.ts";
-import { causeOf, isRefusal, type Failure } from "./failure-policy.ts";
-import { headersOf, isStoredWebhook } from "../stored-webhooks/webhook-rules.ts";
+import type { Processed } from "../outcome.ts";
+import type { Ending } from "../path/steps.ts";
+import { storedMessage } from "../stored-message.ts";
+import { leaveFollowers, orderAfter } from "../key-order.ts";
+import { causeOf, isRefusal, type Failure } from "./failure.ts";
+import { isStoredWebhook } from "../stored-webhooks/webhook-rules.ts";
 import { columnsOf, type StateColumns } from "../../store/queue/webhook-state.ts";
 import { storedError } from "./stored-error.ts";
 
-/** An item with its body, as the store keeps it. */
-export const storedMessage = ({ message, ...item }: Item): StoredMessage => ({
-  digest: item.digest,
-  tenant: item.tenant,
-  producer: item.producer,
-  id: item.id,
-  fingerprint: item.fingerprint,
-  sentAt: item.sentAt,
-  source: item.source,
-  key: message.key,
-  type: message.type,
-  time: message.time,
-  headers: headersOf({ ...item, message }),
-  payload: message.bytes,
-  isForHandler: item.hasHandler || hasMetHandler(message),
-  ...storedOrigin(message.origin),
-});
-
 /**
- * Moves a failed message to the waiting queue, or schedules its next attempt there, and settles it. It
- * settles nothing if the answer is `exhausted` (no attempts left) or `late` (its id may have been deleted
- * meanwhile). Rejects if the store does.
+ * Moves a failed message to the waiting queue, or schedules its next attempt there. The message has no ending if the answer is `exhausted`
+ * (no attempts left) or `late` (its id may have been deleted meanwhile). Rejects if the store does.
  */
 export async function putOff(
   context: LaneContext,
   item: Item,
   failure: Failure & { readonly isScheduled?: boolean | undefined },
-): Promise<PutOffAnswer> {
+): Promise<{ readonly answer: PutOffAnswer; readonly endings: readonly Ending[] }> {
   const { retry, limits } = context.settings;
   const { error, code, afterMs } = failure;
   const { pending } = item;
@@ -57,7 +37,7 @@ export async function putOff(
   });
   if (verdict?.isExtra === true) {
     run!.failed(verdict);
-    return { kind: "known" };
+    return { answer: { kind: "known" }, endings: [] };
   }
   const columns: StateColumns =
     verdict === undefined
@@ -80,14 +60,22 @@ export async function putOff(
       return wait === "quarantine" ? undefined : wait;
     },
   });
-  if (answer.kind === "late") return answer;
-  if (park || answer.kind === "gone") leaveFollowers(context, item);
-  if (answer.kind === "stored") {
-    run?.failed(verdict!, answer.delayMs);
-    const attempts = counts ? answer.attempts : undefined;
-    settle(context, item, { outcome: "stored", settle: "ack", waitsFor: "attempt", error, attempts });
-  } else if (answer.kind === "known") settle(context, item, { outcome: "stored", settle: "ack" });
-  else if (answer.kind === "duplicate") settle(context, item, { outcome: "duplicate", settle: "ack" });
-  else if (answer.kind === "gone") leave(context, item);
-  return answer;
+  if (answer.kind !== "late" && (park || answer.kind === "gone")) leaveFollowers(context, item);
+  const ends = (processed: Processed) => ({ answer, endings: [{ item, processed }] });
+  switch (answer.kind) {
+    case "stored": {
+      run?.failed(verdict!, answer.delayMs);
+      const attempts = counts ? answer.attempts : undefined;
+      return ends({ outcome: "stored", settle: "ack", waitsFor: "attempt", error, attempts });
+    }
+    case "known":
+      return ends({ outcome: "stored", settle: "ack" });
+    case "duplicate":
+      return ends({ outcome: "duplicate", settle: "ack" });
+    case "gone":
+      return { answer, endings: [{ item, staysIn: "queue" }] };
+    case "exhausted":
+    case "late":
+      return { answer, endings: [] };
+  }
 }

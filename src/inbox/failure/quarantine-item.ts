@@ -1,73 +1,67 @@
-import { InboxError, type ErrorCode } from "../../errors.ts";
+import { InboxError } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
+import type { RejectedMessage } from "../../message/message.ts";
 import { noteRequests } from "../../store/effects/requests.ts";
 import { quarantineMessage } from "../../store/quarantine/quarantine-message.ts";
-import { isStoreAway } from "./classify-error.ts";
-import { takeSecondId } from "../claim/second-id.ts";
 import type { Item } from "../item.ts";
+import { leaveFollowers, parksKey } from "../key-order.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { settle } from "../settle.ts";
-import { leave, leaveFollowers, parksKey } from "./blocked-keys.ts";
+import type { Processed } from "../outcome.ts";
+import type { Quarantining, Recorded } from "../path/steps.ts";
+import { storedMessage } from "../stored-message.ts";
 import { deadLetterOf } from "./dead-letter.ts";
-import { failUncounted } from "./not-at-fault.ts";
-import { storedMessage } from "./put-off.ts";
+import { keepReceived } from "./quarantine-received.ts";
 import { storedError } from "./stored-error.ts";
 
-/** Why a message goes to quarantine. */
-export interface QuarantineReason {
-  readonly code: ErrorCode;
-  readonly error: unknown;
-  readonly attempts: number;
-}
-
-/**
- * Stores a message in quarantine and settles it. If that fails too, the message is not acknowledged. Never
- * rejects.
- */
-export async function quarantineItem(
-  context: LaneContext,
-  item: Item,
-  reason: QuarantineReason,
-): Promise<void> {
+/** Stores a message in quarantine. Rejects if the store does. */
+export async function quarantineItem(context: LaneContext, verdict: Quarantining): Promise<Recorded> {
+  const { batch, code, error, attempts } = verdict;
+  const item = batch[0]!;
   const { pending } = item;
-  const { code, attempts } = reason;
-  const text = errorToStore(reason.error);
   const doubt = code === "payload-conflict" ? "conflict" : code === "late" ? "late" : undefined;
   const blocking = doubt === undefined && parksKey(context, item);
   const letter = deadLetterOf(context, item, code);
-  try {
-    const outcome = await quarantineMessage(context.store, context.name, {
-      ...storedMessage(item),
-      identity: item,
-      rawIdentity: undefined,
-      code,
-      error: storedError(context.store, reason.error),
-      attempts,
-      position: item.position,
-      pending: pending && { lease: pending.grant, position: pending.position },
-      blocking,
-      letter,
-    });
-    if (letter !== undefined) noteRequests(context.store.schema, [context.settings.route.deadLetters!]);
-    if (outcome === "gone") return leave(context, item);
-    if (outcome === "copy-waits") return settle(context, item, { outcome: "stored", settle: "ack" });
-    if (blocking) leaveFollowers(context, item);
-    if (outcome === "already-applied") {
-      // Another event with this id may have been applied since the rollback.
-      const id = await takeSecondId(context, item);
-      if (id === "taken") await quarantineItem(context, item, reason);
-      if (id === "kept") settle(context, item, { outcome: "duplicate", settle: "ack" });
-      return;
-    }
-    settle(context, item, {
-      outcome: outcome === "late" ? "late" : (doubt ?? "rejected"),
-      settle: "ack",
-      error: new InboxError(code, text, { cause: reason.error }),
-      attempts,
-    });
-  } catch (error) {
-    if (isStoreAway(error) && (await context.waitForStore(error)))
-      return quarantineItem(context, item, reason);
-    failUncounted(context, [item], error);
+  const outcome = await quarantineMessage(context.store, context.name, {
+    ...storedMessage(item),
+    identity: item,
+    rawIdentity: undefined,
+    code,
+    error: storedError(context.store, error),
+    attempts,
+    position: item.position,
+    pending: pending && { lease: pending.grant, position: pending.position },
+    blocking,
+    letter,
+  });
+  if (letter !== undefined) noteRequests(context.store.schema, [context.settings.route.deadLetters!]);
+  if (outcome === "gone") return { endings: [{ item, staysIn: "queue" }] };
+  if (outcome === "copy-waits")
+    return { endings: [{ item, processed: { outcome: "stored", settle: "ack" } }] };
+  if (blocking) leaveFollowers(context, item);
+  if (outcome === "already-applied") {
+    const ifKept = { verdict: "done", batch, processed: { outcome: "duplicate", settle: "ack" } } as const;
+    // Another event with this id may have been applied since the rollback.
+    return { step: { verdict: "second-id", batch, ifTaken: { step: verdict }, ifKept } };
   }
+  const processed: Processed = {
+    outcome: outcome === "late" ? "late" : (doubt ?? "rejected"),
+    settle: "ack",
+    error: new InboxError(code, errorToStore(error), { cause: error }),
+    attempts,
+  };
+  return { endings: [{ item, processed }] };
+}
+
+/** Stores a delivery with many copies in conflict once. Resolves with the outcome of one of the copies. */
+export async function quarantineWhole(
+  context: LaneContext,
+  item: Item,
+  whole: RejectedMessage,
+): Promise<Processed> {
+  const { wholes } = context;
+  let keeping = wholes.get(whole);
+  if (keeping === undefined) wholes.set(whole, (keeping = keepReceived(context, whole, item.source)));
+  const kept = await keeping;
+  if (kept.settle === "retry") wholes.delete(whole);
+  return kept.settle === "ack" ? { ...kept, outcome: "conflict" } : kept;
 }

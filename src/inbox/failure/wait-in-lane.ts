@@ -1,28 +1,21 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore } from "../../errors.ts";
-import { waitAfter } from "../../queue/wait-after.ts";
 import { announce } from "../report/announce.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { leave } from "./blocked-keys.ts";
-import { countFailure, noteHeld } from "./count-failure.ts";
-import { causeOf, type Failure } from "./failure-policy.ts";
-import type { Keeper } from "./keep-messages.ts";
-import { quarantineItem } from "./quarantine-item.ts";
+import type { Recorded } from "../path/steps.ts";
+import { noteHeld } from "./count-failure.ts";
+import type { Failure } from "./failure.ts";
 
 const lookMs = 250;
 
-/**
- * With `order: "block"`, makes the lane wait before it tries a failed message again. Resolves with true when
- * it should be tried, and with false if it went to quarantine, or a stop or a pause gives it back.
- */
+/** With `order: "block"`, makes the lane wait before it tries a failed message again. A stop or a pause gives the message back. */
 export async function waitInLane(
-  { stopping, stash, givesBack = () => false }: Keeper,
   context: LaneContext,
-  { item, failure }: { readonly item: Item; readonly failure: Failure },
-): Promise<boolean> {
-  const delayMs = await delayFor(context, item, failure);
-  if (delayMs === undefined) return false;
+  item: Item,
+  { failure, delayMs }: { readonly failure: Failure; readonly delayMs: number },
+): Promise<Recorded> {
+  const { stopping, givesBack = () => false } = context.keeper!;
   // The message has no outcome yet, but its lane stands still: log that.
   announce(context, item, { outcome: "failed", error: failure.error });
   await noteHeld(context, item, { ...failure, delayMs });
@@ -33,24 +26,9 @@ export async function waitInLane(
     // A stored message must not keep its slot from other routes, so the worker gives it back.
     if (!canStash && item.pending === undefined && !givesBack()) await context.pause.over(stopping);
   });
-  if (!stopping.aborted && !givesBack() && !(canStash && context.pause.isOn)) return true;
+  if (!stopping.aborted && !givesBack() && !(canStash && context.pause.isOn)) return { next: [[item]] };
   // Later messages of the lane must not run either. They join this one, and a stop or a pause gives all of them back.
-  if (canStash) stash.add(item, key, 0);
-  else leave(context, item);
-  return false;
-}
-
-/** The wait in milliseconds. `undefined`: the message has used up its attempts and is in quarantine. */
-async function delayFor(context: LaneContext, item: Item, failure: Failure): Promise<number | undefined> {
-  const { error, counts, afterMs: askedMs } = failure;
-  const deferrals = (item.deferrals = counts || askedMs !== undefined ? 0 : item.deferrals + 1);
-  const before = { attempts: item.pending?.attempts ?? 0, elapsedMs: 0 };
-  const count = counts ? await countFailure(context, item, failure) : before;
-  const failed = { work: "in lane", cause: causeOf(failure), askedMs, deferrals } as const;
-  const wait = waitAfter(context.settings.retry, { ...failed, ...count });
-  if (wait !== "quarantine") return wait.delayMs;
-  await quarantineItem(context, item, { code: "attempts-exhausted", error, attempts: count.attempts });
-  return undefined;
+  return { endings: [canStash ? { item, staysIn: "memory", key, delayMs: 0 } : { item, staysIn: "queue" }] };
 }
 
 async function pause(ms: number, stopping: AbortSignal, endsEarly: () => boolean): Promise<void> {

@@ -48,7 +48,7 @@ export async function runAfterCommit(
         : runInOrder(context, callbacks, { turn, over }),
     );
   // Without a turn, a call from a callback looks like any other call, and would wait for this lane.
-  const leavesLane = turn === undefined && !context.failures.keepsMessages;
+  const leavesLane = turn === undefined && context.keeper === undefined;
   if (!(await (leavesLane && lane !== undefined ? lane.aside(run, () => true) : run()))) return;
   const { settings, name } = context;
   const text = `The afterCommit callbacks of consumer ${showValue(name.consumer)} took longer than ${settings.handlerTimeoutMs} ms. The inbox no longer waits for them.`;

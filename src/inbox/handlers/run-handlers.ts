@@ -16,7 +16,7 @@ import type { CommitCallback } from "./after-commit.ts";
 import { asCaller } from "./as-caller.ts";
 import { callHandler, mustRunAlone } from "./call-handler.ts";
 import type { Claimed } from "../claim/claiming.ts";
-import { Blame } from "../failure/blame.ts";
+import { Blame } from "../attempt/blame.ts";
 import type { Interrupt } from "./interrupt.ts";
 import type { Readable, Unreadable } from "../attempt/read-payloads.ts";
 import type { TransactionEnd } from "../attempt/transaction-end.ts";

@@ -1,6 +1,6 @@
 import { resultJson } from "../claim/kept-results.ts";
 import type { Item } from "../item.ts";
-import { Blame } from "../failure/blame.ts";
+import { Blame } from "../attempt/blame.ts";
 import type { Ran, Stage } from "./run-handlers.ts";
 
 /** Stores what the handlers of a transaction returned. Throws a `Blame` for a result that cannot be stored. */

@@ -17,7 +17,7 @@ import type { LaneContext } from "../lane-context.ts";
 import { itemToHandle } from "../new-item.ts";
 import type { Processed } from "../outcome.ts";
 import { idempotent } from "../protection.ts";
-import { answer } from "../settle.ts";
+import { passOutcome } from "../path/finish.ts";
 import { createWorker, type Worker, type WorkerParts } from "../worker/worker.ts";
 import { OneSchema } from "./one-schema.ts";
 import { forHandOvers, soon } from "./hand-over.ts";
@@ -131,7 +131,7 @@ export class AllSchemas implements Worker {
     try {
       schema = this.#shared.stores.schemaOf(item.message);
     } catch {
-      const onSettled = (processed: Processed): void => answer(this.context, item, processed);
+      const onSettled = (processed: Processed): void => passOutcome(this.context, item, processed);
       return this.#home.submit({ ...item, onSettled });
     }
     this.#of(schema).submit(item);

@@ -15,7 +15,7 @@ import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { itemToHandle } from "../new-item.ts";
 import type { Processed } from "../outcome.ts";
-import { answer, settle } from "../settle.ts";
+import { finish, passOutcome } from "../path/finish.ts";
 import { createWorker, type OneWorker } from "../worker/worker.ts";
 import type { Detour } from "./detour.ts";
 import { isAway, isPausedAlone, type SchemasRun } from "./schemas-run.ts";
@@ -176,7 +176,7 @@ export class SchemaWorker {
     // They stay in hand, so they are among those that are left.
     context.inFlight.takeWaiting(this);
     const giveBack = (items: readonly Item[]): void => {
-      for (const item of items) settle(context, item, notBegun);
+      for (const item of items) finish(context, item, notBegun);
     };
     const closed = this.#worker
       .finish(giveBack)
@@ -187,7 +187,7 @@ export class SchemaWorker {
     await within(closed, lastAnswersMs);
     const left = [...this.#inHand.keys()];
     this.#inHand.clear();
-    for (const item of left) if (item.delivery === undefined) answer(this.#outside, item, notBegun);
+    for (const item of left) if (item.delivery === undefined) passOutcome(this.#outside, item, notBegun);
     await within(this.#emptying.catch(ignore), lastAnswersMs);
     return left.filter(({ delivery }) => delivery !== undefined);
   }
@@ -220,7 +220,7 @@ export class SchemaWorker {
 
   #answer(item: Item, processed: Processed): void {
     this.#inHand.delete(item);
-    answer(this.#outside, item, processed);
+    passOutcome(this.#outside, item, processed);
     this.#moved(processed.outcome === "stored");
   }
 

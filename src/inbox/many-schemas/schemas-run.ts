@@ -7,7 +7,7 @@ import type { Store } from "../../store/store.ts";
 import type { RouteEngine } from "../engine.ts";
 import type { Handler } from "../handler.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { storeAnswers } from "../outage/store-away.ts";
+import { storeAnswers } from "../outage/store-answers.ts";
 import type { Wakers } from "../worker/wakers.ts";
 import type { Host, WorkerParts } from "../worker/worker.ts";
 import type { SchemaScan } from "./schema-scan.ts";

@@ -4,7 +4,7 @@ import { publish } from "../../observe/events.ts";
 import { isPoolBusy } from "../../store/drivers/pool-busy.ts";
 import { isPoolFull } from "../../store/full-pool.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { storeAnswers } from "./store-away.ts";
+import { storeAnswers } from "./store-answers.ts";
 
 /** Lets all lanes wait together for a database that is away. */
 export interface StoreWatch {

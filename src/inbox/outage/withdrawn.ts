@@ -1,7 +1,7 @@
 import { notBegun } from "../run/acknowledgements.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { settle } from "../settle.ts";
+import { finish } from "../path/finish.ts";
 import type { Delivery } from "../source.ts";
 
 const withdrawn = new WeakSet<Delivery>();
@@ -14,14 +14,14 @@ export function withdraw(deliveries: readonly Delivery[]): void {
   for (const delivery of deliveries) withdrawn.add(delivery);
 }
 
-const isWithdrawn = ({ delivery }: Item): boolean => delivery !== undefined && withdrawn.has(delivery);
+export const isWithdrawn = ({ delivery }: Item): boolean => delivery !== undefined && withdrawn.has(delivery);
 
 /** Gives back messages that were withdrawn, and returns the others. */
 export function withoutWithdrawn(context: LaneContext, batch: Batch): Batch {
   if (!batch.some(isWithdrawn)) return batch;
   return batch.filter((item) => {
     if (!isWithdrawn(item)) return true;
-    settle(context, item, notBegun);
+    finish(context, item, notBegun);
     return false;
   });
 }

@@ -48,8 +48,7 @@ export function announce(context: LaneContext, item: Item | undefined, announced
     else if (withoutId.has(codeOf(error))) context.ids.sawNoId();
   }
   const { route } = context.settings;
-  const isOfRoute = context.role !== "detour";
-  if (isOfRoute) {
+  if (context.role !== "detour") {
     // A message from the queue was counted when it came, and so was one that has another outcome already.
     const isNew = item?.pending === undefined && (item?.processed ?? announced) === announced;
     const isTaken = isNew && outcome !== "failed" && outcome !== "busy";
@@ -58,7 +57,6 @@ export function announce(context: LaneContext, item: Item | undefined, announced
     else if (hasFailed && !isStray) context.tally.addToRoute(route.storesAs, "failed");
   }
   if (listened("outcome")) publish("outcome", { consumer, message, outcome, error, route: route.name });
-  if (isOfRoute && route.watch.compares && item !== undefined) compareRoutes(context, item, announced);
   if (outcome === "applied") {
     if (item !== undefined) reportIfIgnored(context, item);
     if (item?.ignoring === true || (message !== undefined && notesOf(message)?.ignored === true)) return;
@@ -69,11 +67,18 @@ export function announce(context: LaneContext, item: Item | undefined, announced
   else if (item?.position !== undefined && codeOf(error) === "log-lost") logTaken(context, item.position.log);
 }
 
-/** Tells the watch of the routes what this one has applied, and what it has left to an earlier copy. */
-function compareRoutes({ settings, tally }: LaneContext, item: Item, { outcome, waitsFor }: Announced): void {
+/**
+ * Tells the watch of the routes what this one has applied, and what it has left to an earlier copy. `processInTransaction` does not call it,
+ * because its work is not the route's handler.
+ */
+export function compareRoutes(
+  { settings, tally, role }: LaneContext,
+  item: Item,
+  { outcome, waitsFor }: Announced,
+): void {
   const { watch, name: route } = settings.route;
+  if (!watch.compares || role === "detour" || item.ignoring === true) return;
   const { digest, id } = item;
-  if (item.ignoring === true) return;
   const isStoredCopy = outcome === "stored" && waitsFor === undefined;
   if (outcome === "applied") watch.applied(tally.routeNotes!, route, digest);
   else if (outcome === "duplicate" || outcome === "superseded" || isStoredCopy)

@@ -1,3 +1,4 @@
+import { oneLine, withoutSecrets } from "../../message/error-text.ts";
 import { addNotes } from "../../message/create-message.ts";
 import { formerTopics, isDeadLetterName, topicsInHeaders } from "../../message/former-topic.ts";
 import type { Message } from "../../message/message.ts";
@@ -50,4 +51,14 @@ function doubtAbout(message: Message, handler: unknown): string | undefined {
   return isInDoubt
     ? "which seems to be a topic or routing key of dead letters. If so, they have lost their type. To keep them, give that type a handler."
     : undefined;
+}
+
+/** Logs that a handler has returned `ignored(…)`. */
+export function logDeclined({ settings, store, name }: LaneContext, { id }: Item, reason: string): void {
+  // The reason may quote a payload that is stored encrypted.
+  const why = store.sealer.seals ? "." : `: ${oneLine(withoutSecrets(String(reason)))}`;
+  const route = ` [route ${settings.route.name}]`;
+  settings.log.info(
+    `Consumer ${showValue(name.consumer)} ignored message ${showValue(id, 200)}${why}${route}`,
+  );
 }

@@ -6,7 +6,6 @@ import type { LaneTransaction } from "../../store/transaction/lane-transaction.t
 import type { Claimed } from "../claim/claiming.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { answer } from "../settle.ts";
 import { mustWait } from "./order-rule.ts";
 
 /** Ends a transaction, because these of its messages must not commit now. */
@@ -51,17 +50,4 @@ export function checkLines(tx: LaneTransaction, batch: Batch, { open, behind }: 
     return mustWait(ahead, message.type ?? "");
   });
   if (items.length > 0) throw new GivesWay(items);
-}
-
-/** Call it after the rollback. Returns the other messages, to be tried again. */
-export function giveWay(context: LaneContext, open: Batch, { items }: GivesWay): readonly Batch[] {
-  for (const item of items) {
-    if (item.pending?.run !== undefined) item.pending.run.worked();
-    else {
-      item.line!.giveWay();
-      // Nothing has failed, so it is neither logged nor counted.
-      answer(context, item, (item.processed = item.limit!.refusal));
-    }
-  }
-  return [open.filter((item) => !items.includes(item))];
 }

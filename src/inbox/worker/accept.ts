@@ -2,21 +2,19 @@ import { notesOf } from "../../message/create-message.ts";
 import { acceptRecords, type AcceptedRecord } from "../../store/logs/accept-records.ts";
 import { accept, acceptHoldingKeys } from "../../store/queue/accept.ts";
 import { acceptUnapplied, type UnappliedMessage } from "../../store/queue/accept-unapplied.ts";
-import { answerKnown, judge, type Known } from "../claim/known.ts";
+import { judge, type Known } from "../claim/known.ts";
 import { needsOwnPlace, takeOwnPlace } from "../stored-webhooks/own-place.ts";
 import { classifyError, isStoreAway } from "../failure/classify-error.ts";
-import { busy, failUncounted } from "../failure/not-at-fault.ts";
-import { storedMessage } from "../failure/put-off.ts";
-import { settleDoubtful } from "../failure/quarantine-doubtful.ts";
-import { partsOf } from "../failure/split.ts";
+import { storedMessage } from "../stored-message.ts";
 import { withoutWithdrawn } from "../outage/withdrawn.ts";
 import { hasFormerIdentity, takeFormerIdentities } from "../claim/former-identities.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { createLanes, type Lanes } from "./lanes.ts";
-import { settle } from "../settle.ts";
-import { keepMessages } from "../failure/keep-messages.ts";
-import { createStash } from "../failure/stash.ts";
+import { withoutBlocked } from "../key-order.ts";
+import { conclude, concludeDoubtful, concludeKnown } from "../path/conclude.ts";
+import { finish } from "../path/finish.ts";
+import { createStash } from "./stash.ts";
 import { beginIgnoring, commitIgnored } from "../claim/pass-ignored.ts";
 import { ignoringUnstored, takesTypeOf } from "../handlers/ignoring.ts";
 import { announce } from "../report/announce.ts";
@@ -55,7 +53,7 @@ export const createAcceptLanes = (context: LaneContext, onStored: (batch?: Batch
 async function acceptBatch(context: LaneContext, batch: Batch): Promise<void> {
   const next: Batch[] = [batch];
   for (let part = next.shift(); part !== undefined; part = next.shift()) {
-    const ready = context.failures.ready(withoutWithdrawn(context, part));
+    const ready = withoutBlocked(context, withoutWithdrawn(context, part));
     if (ready.length === 0) continue;
     try {
       if (ready[0]?.position !== undefined) next.unshift(await acceptByOffset(context, ready));
@@ -63,7 +61,8 @@ async function acceptBatch(context: LaneContext, batch: Batch): Promise<void> {
         next.unshift(await acceptIgnored(context, ready));
       else next.unshift(await acceptById(context, ready));
     } catch (error) {
-      next.unshift(...(await notStored(context, ready, error)));
+      const kinds = { isAway: isStoreAway(error), isConflict: classifyError(error) === "conflict" };
+      next.unshift(...(await conclude(context, { trouble: "not-stored", batch: ready, error, ...kinds })));
     }
   }
 }
@@ -71,11 +70,13 @@ async function acceptBatch(context: LaneContext, batch: Batch): Promise<void> {
 /** Settles the copies that no handler takes, and returns the other messages. A stored copy would hold its id, so a copy that a handler takes would be dropped. */
 async function acceptIgnored(context: LaneContext, batch: Batch): Promise<Batch> {
   const ignored = batch.filter((item) => ignoringUnstored(context, item));
-  for (const [item, isFirst] of await commitIgnored(context, await beginIgnoring(context), ignored)) {
+  const { noted, known } = await commitIgnored(context, await beginIgnoring(context), ignored);
+  concludeKnown(context, known);
+  for (const [item, isFirst] of noted) {
     if (isFirst) settleStored(context, item);
     // No worker will get it, so its second count is made here.
     if (isFirst) announce(context, item, { outcome: "applied" });
-    else settle(context, item, { outcome: "duplicate", settle: "ack" });
+    else finish(context, item, { outcome: "duplicate", settle: "ack" });
   }
   return batch.filter((item) => item.ignoring !== true);
 }
@@ -111,8 +112,8 @@ async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
       const text = `A message is stored already. It waits for its next attempt, because it could not be made due: ${settings.log.textOf(error)}`;
       settings.log.repeated("warn", "copy not due", text);
     });
-  answerKnown(context, known);
-  return [...again, ...(await settleDoubtful(context, doubtful)), ...rest];
+  concludeKnown(context, known);
+  return [...again, ...(await concludeDoubtful(context, doubtful)), ...rest];
 }
 
 /** Finds the messages that are stored in the same way as the first, and that overtake none with their key. */
@@ -161,7 +162,7 @@ async function acceptByOffset(context: LaneContext, batch: Batch): Promise<Batch
     const as = knownAs[answers[i]!];
     return as === undefined ? [] : [{ item, as }];
   });
-  answerKnown(context, known);
+  concludeKnown(context, known);
   return fresh;
 }
 
@@ -173,17 +174,7 @@ const knownAs: Readonly<Record<AcceptedRecord, Known["as"] | undefined>> = {
 };
 
 const settleStored = (context: LaneContext, item: Item): void =>
-  settle(context, item, { outcome: "stored", settle: "ack", waitsFor: "worker" });
-
-/** Decides what to try after a batch was not stored. */
-async function notStored(context: LaneContext, batch: Batch, error: unknown): Promise<readonly Batch[]> {
-  const away = isStoreAway(error);
-  if (away && (await context.waitForStore(error))) return [batch];
-  if (batch.length > 1 && !away) return partsOf(batch, undefined);
-  if (!away && classifyError(error) === "conflict") busy(context, batch[0] as Item, error);
-  else failUncounted(context, batch, error);
-  return [];
-}
+  finish(context, item, { outcome: "stored", settle: "ack", waitsFor: "worker" });
 
 /** Stores the messages of a source, in order by key. */
 export interface SourceAcceptor {
@@ -198,8 +189,8 @@ export function createSourceAcceptor(
   onStored: (batch?: Batch) => void,
 ): SourceAcceptor {
   const stash = createStash((key, take) => lanes.again(key, take), stopping);
-  const failures = keepMessages({ stopping, stash, soon: () => undefined });
-  const lanes: Lanes = createAcceptLanes({ ...context, failures }, onStored);
+  const keeper = { stopping, stash, soon: () => undefined };
+  const lanes: Lanes = createAcceptLanes({ ...context, keeper }, onStored);
   return {
     submit: (item) => lanes.submit(item),
     async finish(giveBack) {

@@ -5,7 +5,7 @@ import type { Log } from "../../observe/log.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { readPauses, type Pauses, type PauseSeen } from "../../store/queue/pauses.ts";
 import { within } from "../../util/within.ts";
-import type { TryLater } from "../failure/failure-policy.ts";
+import type { TryLater } from "../outcome.ts";
 
 const freshMs = 500;
 const answerMs = 1_000;

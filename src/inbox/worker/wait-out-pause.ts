@@ -1,9 +1,9 @@
-import { leave } from "../failure/blocked-keys.ts";
-import type { Stash } from "../failure/stash.ts";
+import { leave } from "../key-order.ts";
+import type { Stash } from "./stash.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { notBegun } from "../run/acknowledgements.ts";
-import { settle } from "../settle.ts";
+import { finish } from "../path/finish.ts";
 import type { Lanes } from "./lanes.ts";
 import type { QueueFeed } from "./queue-feed.ts";
 
@@ -31,7 +31,7 @@ export async function waitOutPause(parts: PauseParts, batch: Batch): Promise<boo
     // Messages that wait for the end of the pause may hold all lanes, so each lane gives back what waits for one.
     const unstarted = isGivenBack || feed.inHand > 0 ? lanes.takeUnstarted() : [];
     for (const item of [...ofSource, ...unstarted]) {
-      if (isOfSource(item) && isGivenBack) settle(context, item, notBegun);
+      if (isOfSource(item) && isGivenBack) finish(context, item, notBegun);
       else if (isOfSource(item) || !context.pause.isOn) lanes.submit(item);
       else {
         leave(context, item);

@@ -10,7 +10,6 @@ import { openSlots } from "../../store/queue/slots.ts";
 import type { Store } from "../../store/store.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
 import { within } from "../../util/within.ts";
-import { keepMessages } from "../failure/keep-messages.ts";
 import { ServerGate } from "../outage/server-gate.ts";
 import { createStoreWatch } from "../outage/store-watch.ts";
 import { rollbackMs } from "../handlers/interrupt.ts";
@@ -27,11 +26,11 @@ import { PoolShare } from "./pool-share.ts";
 import { QueueFeed } from "./queue-feed.ts";
 import { Rereader } from "./rereader.ts";
 import { createSourceAcceptor, type SourceAcceptor } from "./accept.ts";
-import { createStash } from "../failure/stash.ts";
+import { createStash } from "./stash.ts";
 import type { LanePlan } from "./take-batch.ts";
 import { isOfSource, isPaused, waitOutPause, type PauseParts } from "./wait-out-pause.ts";
 import type { Wakers } from "./wakers.ts";
-import { workLane } from "../attempt/work-lane.ts";
+import { workLane } from "../path/lane.ts";
 import { atGates, runsInGroup, workGuarded } from "../crash/work-guarded.ts";
 import { createShare, shareWithin, type Share } from "../share.ts";
 import type { Router } from "../routing/router.ts";
@@ -171,7 +170,7 @@ export function createWorker({
     ...context,
     signal: interrupting.signal,
     waitForStore: (error) => outages.wait(error),
-    failures: keepMessages({
+    keeper: {
       stopping: stopping.signal,
       stash,
       isEnding,
@@ -180,7 +179,7 @@ export function createWorker({
       givesBack,
       soon: (delayMs) => feed.soon(delayMs),
       onStored: (item, error) => feed.failed(item, error),
-    }),
+    },
   };
   let stopListening: (() => void) | undefined;
   let forget: () => void = ignore;

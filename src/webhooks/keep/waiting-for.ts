@@ -1,5 +1,5 @@
 import { codeOf, InboxError } from "../../errors.ts";
-import { causeOf, isRefusal } from "../../inbox/failure/failure-policy.ts";
+import { causeOf, isRefusal } from "../../inbox/failure/failure.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import { requestStateOf } from "../../inbox/stored-webhooks/request-state.ts";
 import { errorToStore } from "../../message/error-text.ts";

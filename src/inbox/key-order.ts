@@ -1,9 +1,8 @@
-import { notesOf } from "../../message/create-message.ts";
-import type { Batch, Item } from "../item.ts";
-import type { LaneContext } from "../lane-context.ts";
-import type { InboxSettings, Order } from "../options.ts";
-import type { Stash } from "./stash.ts";
-import { isPassedAfterFailure, isPassedInQuarantine } from "../stored-webhooks/webhook-rules.ts";
+import { notesOf } from "../message/create-message.ts";
+import type { Batch, Item } from "./item.ts";
+import type { LaneContext } from "./lane-context.ts";
+import type { InboxSettings, Order } from "./options.ts";
+import { isPassedAfterFailure, isPassedInQuarantine } from "./stored-webhooks/webhook-rules.ts";
 
 /** Leaves a message in the waiting queue, together with the later messages of its key that were taken with it. */
 export function leave(context: LaneContext, item: Item): void {
@@ -20,8 +19,10 @@ export function leaveFollowers({ settings }: LaneContext, item: Item): void {
  * Returns the items whose key is free. Of the others, those from the waiting queue stay there, and the rest
  * join the stash.
  */
-export const withoutBlocked = (stash: Stash, batch: Batch): Batch =>
-  batch.filter((item) => {
+export function withoutBlocked({ keeper }: LaneContext, batch: Batch): Batch {
+  if (keeper === undefined || (keeper.stash.isEmpty() && batch[0]?.pending === undefined)) return batch;
+  const { stash } = keeper;
+  return batch.filter((item) => {
     const key = item.order;
     if (key === undefined) return true;
     if (item.pending !== undefined) return !item.pending.grant.isStuck && item.pending.run?.begin() !== false;
@@ -29,10 +30,11 @@ export const withoutBlocked = (stash: Stash, batch: Batch): Batch =>
     stash.add(item, key, 0);
     return false;
   });
+}
 
 /** Whether later messages with the item's key wait until this one is done, or until someone decides about it. */
-export const parksKey = ({ failures, settings }: LaneContext, item: Item): boolean =>
-  (failures.keepsMessages || notesOf(item.message)?.sentInOrder === true) &&
+export const parksKey = ({ keeper, settings }: LaneContext, item: Item): boolean =>
+  (keeper !== undefined || notesOf(item.message)?.sentInOrder === true) &&
   settings.order === "park-key" &&
   !isPassedInQuarantine(item) &&
   item.message.key !== undefined;

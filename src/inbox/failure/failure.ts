@@ -1,8 +1,5 @@
 import { causes, InboxError, type ErrorCode } from "../../errors.ts";
 import type { Cause } from "../../queue/wait-after.ts";
-import type { Batch, Item } from "../item.ts";
-import type { LaneContext } from "../lane-context.ts";
-import type { Processed } from "../outcome.ts";
 
 /** What an attempt failed with. */
 export interface Failure {
@@ -35,26 +32,4 @@ export function isRefusal(error: Error | undefined): boolean {
 export function causeOf({ code, counts }: { readonly code: string; readonly counts: boolean }): Cause {
   if (counts) return "own";
   return code === "handler-deferred" ? "asked" : code === "consumer-failing" ? "broken" : "outside";
-}
-
-/** An answer that makes the caller, or the broker, deliver the message again. */
-export interface TryLater extends Processed<never> {
-  readonly settle: "retry";
-  readonly retryAfterMs: number;
-  readonly error: Error;
-}
-
-/** Decides what happens to messages that cannot be handled now: `answerCaller` or `keepMessages`. */
-export interface FailurePolicy {
-  /** Whether the inbox keeps failed messages and tries them again itself. */
-  readonly keepsMessages: boolean;
-  /** Returns the items that may run now. The others wait behind an earlier message with the same key. */
-  ready(batch: Batch): Batch;
-  /** For an item that could not run because of something else. `answer` is what a caller gets. */
-  postpone(context: LaneContext, item: Item, answer: TryLater): void;
-  /**
-   * For an item that failed and may be tried again. Resolves with true if its lane must try it again before
-   * it continues.
-   */
-  failed(context: LaneContext, item: Item, failure: Failure): Promise<boolean>;
 }

@@ -1,0 +1,38 @@
+// The last step of a message: counts it, logs it, and answers the caller, the broker and the copies. It decides nothing.
+import type { Item } from "../item.ts";
+import { leave } from "../key-order.ts";
+import type { LaneContext } from "../lane-context.ts";
+import type { Processed } from "../outcome.ts";
+import { announce, compareRoutes } from "../report/announce.ts";
+import { notBegun } from "../run/acknowledgements.ts";
+import type { Ending } from "./steps.ts";
+
+/** Gives an item its outcome. Throws if it already has one, which is a bug in the inbox. */
+export function finish(context: LaneContext, item: Item, processed: Processed): void {
+  if (item.processed !== undefined) throw new Error(`Message ${JSON.stringify(item.id)} was settled twice.`);
+  item.processed = processed;
+  if (processed !== notBegun) {
+    announce(context, item, processed);
+    compareRoutes(context, item, processed);
+  }
+  passOutcome(context, item, processed);
+}
+
+/** Carries out endings, in their order. */
+export function finishAll(context: LaneContext, endings: readonly Ending[]): void {
+  for (const ending of endings) {
+    const { item } = ending;
+    if (!("processed" in ending)) {
+      if (ending.staysIn === "queue") leave(context, item);
+      else context.keeper!.stash.add(item, ending.key, ending.delayMs);
+    } else if (ending.isQuiet === true) passOutcome(context, item, (item.processed = ending.processed));
+    else if (ending.after === undefined) finish(context, item, ending.processed);
+    else void ending.after.then(() => finish(context, item, ending.processed));
+  }
+}
+
+/** Tells everyone who waits for an item that has its outcome, here or as its copy in the worker of a schema. */
+export function passOutcome(context: LaneContext, item: Item, processed: Processed): void {
+  item.onSettled(processed, item);
+  context.inFlight.leave(context, item, processed);
+}
