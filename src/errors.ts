@@ -78,7 +78,7 @@ const final = {
     "The process died several times while it handled this message or sent this effect. It is in quarantine.",
   "payload-conflict": "The same id came before with another payload. This payload is in quarantine.",
   late: "The message is so old that its id may have been deleted, so it may have been applied before. Retry or discard it.",
-  "invalid-payload": "The payload does not match the schema in validate (payloadSchema with createInbox).",
+  "invalid-payload": "The payload does not match the schema in validate.",
   "invalid-version":
     "protect: versions() could not read what the message is about, or its version. The message is in quarantine.",
   "no-identity": "The message has no id or no producer. The error says where the inbox looked.",

@@ -35,9 +35,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   doctor: ["store", "message", "observe"],
   inbox: ["orm", "options", "queue", "outbox", "doctor", "store", "message", "observe"],
   relay: ["options", "queue", "outbox", "doctor", "store", "message", "observe"],
-  // A receiver binds its handler in the same way as a route.
   webhooks: [
-    "consumer/bind-handler",
     "queue/wait-after",
     "store/queue/reserved-place",
     "store/queue/unapplied",
@@ -102,7 +100,6 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
     "message",
     "observe",
   ],
-  compat: ["*"],
   "entry point": ["*"],
   cli: ["*"],
 };
@@ -147,9 +144,6 @@ function importsOf(file: string): Import[] {
 }
 
 const nameOf = (file: string): string => relative(src, file).replaceAll("\\", "/").replace(/\.ts$/, "");
-
-/** These also serve the lower-level calls, whose inboxes infer which handler a stored message has. */
-const makeOldInboxes = ["nestjs/inboxes", "testing/consumer"];
 
 function layerOf(file: string): string {
   const name = nameOf(file);
@@ -210,23 +204,6 @@ function reachedFrom(edges: ReadonlyMap<string, readonly string[]>, start: strin
   return reached;
 }
 
-for (const [what, start, parts] of [
-  ["a declared consumer", "consumer/define-consumer", ["inbox/attempt/attempt", "webhooks/receiver"]],
-  [
-    "the replay of a route",
-    "consumer/replay-route",
-    ["operate/replay/memory", "operate/replay/stored-at-home"],
-  ],
-] as const)
-  test(`${what} does not load compat`, () => {
-    const reached = reachedFrom(edgesOf(imports.filter(({ typeOnly }) => !typeOnly)), start);
-    assert.ok(parts.every((part) => reached.has(part)));
-    assert.deepEqual(
-      [...reached].filter((name) => name.startsWith("compat/")),
-      [],
-    );
-  });
-
 test("counting the imports of types too, no circle has more than 23 modules", () => {
   const edges = edgesOf(imports.filter(({ dynamic }) => !dynamic));
   const reached = new Map([...edges.keys()].map((node) => [node, reachedFrom(edges, node)]));
@@ -246,7 +223,6 @@ test("each entry point is a file of src itself, above the layers", () => {
 test("imports between layers point one way", () => {
   const wrong = imports.filter(({ from, to }) => {
     const [here, there] = [layerOf(from), layerOf(to)];
-    if (nameOf(to) === "compat/inference/create-inbox" && makeOldInboxes.includes(nameOf(from))) return false;
     if (here === there || ground.includes(there) || ground.includes(nameOf(to))) return false;
     const allowed = arrows[here];
     assert.ok(allowed !== undefined, `src/${here} is a layer that test/structure.test.ts does not know`);
@@ -260,6 +236,28 @@ test("imports between layers point one way", () => {
   );
 });
 
+test("a message goes one way: attempt, decide, record, finish", () => {
+  const importsInto = (from: RegExp, to: RegExp): string[] =>
+    imports
+      .filter((one) => from.test(nameOf(one.from)) && to.test(nameOf(one.to)))
+      .map((one) => `${nameOf(one.from)} -> ${nameOf(one.to)}`);
+  assert.ok(importsInto(/^inbox\/path\/lane$/, /^inbox\/(attempt\/attempt|path\/finish)$/).length === 2);
+  assert.deepEqual(importsInto(/^inbox\/attempt\//, /^inbox\/(failure|report|path)\//), []);
+
+  const waits = nodesOf(parsed.get(join(src, "inbox/path/decide.ts"))!).filter(
+    (node) =>
+      ts.isAwaitExpression(node) ||
+      node.kind === ts.SyntaxKind.AsyncKeyword ||
+      (ts.isIdentifier(node) && ["Promise", "then", "LaneContext"].includes(node.text)),
+  );
+  assert.deepEqual(waits, []);
+
+  const runtime = edgesOf(imports.filter(({ typeOnly }) => !typeOnly));
+  assert.ok(reachedFrom(runtime, "inbox/path/conclude").has("inbox/path/finish"));
+  assert.ok(!reachedFrom(runtime, "inbox/path/record").has("inbox/path/finish"), "record gives no outcome");
+  assert.ok(!reachedFrom(runtime, "inbox/path/finish").has("inbox/path/decide"), "finish decides nothing");
+});
+
 test("optional packages are imported where they are asked for, never when the library is loaded", () => {
   const { peerDependencies = {} } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
     peerDependencies?: Record<string, string>;
@@ -267,15 +265,11 @@ test("optional packages are imported where they are asked for, never when the li
   const optional = new Set(Object.keys(peerDependencies));
   assert.ok(optional.has("pg"));
   // Only who imports `transactional-inbox/nestjs` or `transactional-inbox/opentelemetry` loads these.
-  const integration = [
-    "nestjs/consumer-module",
-    "nestjs/consumer-service",
-    "nestjs/inbox-handler",
-    "nestjs/inbox-module",
-    "nestjs/inboxes",
-    "nestjs/join-methods",
-    "nestjs",
-  ].concat("opentelemetry", "telemetry/opentelemetry", "telemetry/traced");
+  const integration = ["nestjs/consumer-module", "nestjs/consumer-service", "nestjs"].concat(
+    "opentelemetry",
+    "telemetry/opentelemetry",
+    "telemetry/traced",
+  );
   assert.deepEqual(
     imports.filter(({ from, to }) => integration.includes(nameOf(to)) && !integration.includes(nameOf(from))),
     [],
@@ -397,11 +391,9 @@ const sharedState: Readonly<Record<string, string>> = {
   "inbox/crash/lost-connection: running": "a crash of the server ends the connections of every route",
   "message/json-meaning: openKeys": "scratch space of one synchronous call",
   "observe/events: listeners": "subscriptions are for the whole process",
-  "observe/events: mirrors": "diagnostics channels belong to the process",
   "observe/log: anySeals": "a listener sees the messages of all consumers",
   "observe/log: unflushed": "written when the process exits",
   "observe/messaging-system: systems": "the broker of each queue, for spans",
-  "options/known-options: warnedOf": "each warning is given once in a process",
   "orm/handler-scope: tasks": "a service function finds its handler without an argument",
   "orm/handler-scope: neededBy": "promise hooks are on or off for the whole process",
   "store/built-work: watching": "sql must find the handler that calls it",

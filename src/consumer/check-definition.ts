@@ -1,98 +1,33 @@
-import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { destinationNames } from "../relay/destination-names.ts";
-import { webhookOptionNames } from "../webhooks/option-names.ts";
 import { InboxError, invalidOption } from "../errors.ts";
-import { checkHandler } from "../inbox/handler.ts";
-import { inboxOptionNames, retentionFrom } from "../inbox/options.ts";
+import { retentionFrom } from "../inbox/options.ts";
 import { storedName } from "../inbox/routing/source-names.ts";
-import { checkConsumer, refuseInvisible } from "../message/check-name.ts";
 import { toFormat } from "../message/formats/formats.ts";
-import { refuseOption } from "../message/refuse-option.ts";
 import { senderIn } from "../message/senders/sender.ts";
 import { showValue } from "../message/show-value.ts";
-import { checkNames, oneOf, type OptionNames } from "../options/known-options.ts";
-import { shapeOf } from "../store/drivers/shapes.ts";
+import { checkOptions, checkValues } from "../options/option-rules.ts";
+import { refuseUnknownNames } from "../options/unknown-names.ts";
 import { readDeadLetters } from "./dead-letters.ts";
+import {
+  consumerRules,
+  madeDestinationRules,
+  ownDestinationRules,
+  ownReceiverRules,
+  routeRules,
+  routeWebhookRules,
+  type AnyRoute,
+} from "./definition-rules.ts";
 import type { ConsumerDefinition } from "./definition.ts";
 import type { DestinationDefinition, MadeDestination, OwnDestination } from "./destination-definition.ts";
-import { destinationWindow, historyWindow } from "./history-window.ts";
-import type { RouteOverrides, Webhook } from "./route-definition.ts";
+import { historyWindow } from "./history-window.ts";
+import type { Webhook } from "./route-definition.ts";
 
-/** A route, whatever its types. */
-export type AnyRoute = ConsumerDefinition["routes"][string];
+export { makesPool, type AnyRoute } from "./definition-rules.ts";
 
-const { store: _1, consumer: _2, payloadSchema: _3, transactions: _4, ...ofInbox } = inboxOptionNames;
-
-const consumerNames: OptionNames<ConsumerDefinition> = {
-  ...ofInbox,
-  name: true,
-  pool: true,
-  schema: true,
-  schemas: true,
-  payloadKeys: true,
-  prepare: true,
-  stopTimeoutMs: true,
-  workerLeaseMs: true,
-  stalledAfterMs: true,
-  listen: true,
-  routes: true,
-  destinations: true,
-};
-
-/** The options of a consumer that a route can replace for itself. */
-export const routeOverrideNames: OptionNames<RouteOverrides> = {
-  handlerVersion: true,
-  protect: true,
-  keepResults: true,
-  retry: true,
-  order: true,
-  isolation: true,
-  handlerTimeoutMs: true,
-  lanes: true,
-};
-
-const routeNames: OptionNames<AnyRoute> = {
-  source: true,
-  webhook: true,
-  format: true,
-  tenant: true,
-  validate: true,
-  ignore: true,
-  decodeJsonValues: true,
-  history: true,
-  deadLetters: true,
-  handler: true,
-  transactions: true,
-  formerNames: true,
-  ...routeOverrideNames,
-  mode: true,
-  maxInHand: true,
-  maxInHandBytes: true,
-  kept: true,
-};
-
-/** The options of a route's `webhook`. */
-export const webhookNames: OptionNames<Webhook> = { ...webhookOptionNames, path: true, receiver: true };
-
-const { maxBatch: _9, ...ofDelivery } = destinationNames;
-const ownNames: OptionNames<OwnDestination> = {
-  history: true,
-  validate: true,
-  deliver: true,
-  recipientOf: true,
-  ...ofDelivery,
-};
-
-/** Other names could be those of the lower-level calls, such as `process` or `kafka:payments`. */
+/** Other names could be ones under which earlier releases have stored messages, such as `process` or `kafka:payments`. */
 export const isRouteName = (name: string): boolean => /^[a-z][\w-]{0,63}$/i.test(name) && name !== "process";
 
 /** The path at which a route takes its webhooks. */
 export const pathOf = (name: string, webhook: Webhook): string => webhook.path ?? `/webhooks/${name}`;
-
-/** Whether the option `pool` makes a pool. The client of `postgres` is a function too. */
-export const makesPool = (
-  pool: ConsumerDefinition["pool"],
-): pool is Extract<typeof pool, (url: string) => unknown> => typeof pool === "function" && !("end" in pool);
 
 /** Puts the name of a route or a destination before the errors of its options. */
 export function named(part: string, error: unknown): unknown {
@@ -102,19 +37,10 @@ export function named(part: string, error: unknown): unknown {
 
 /** Checks all that needs neither a secret nor a connection, because a build may import the module without them. Throws `invalid-option`. */
 export function checkDefinition(definition: ConsumerDefinition): void {
-  checkNames("", definition, consumerNames);
-  const { name, pool, orm, routes, destinations = {} } = definition;
-  checkConsumer("name", name);
-  refuseInvisible("name", name);
-  // Its value is not shown, because a connection string holds a password.
-  if (!makesPool(pool) && shapeOf(pool) !== "pg pool" && shapeOf(pool) !== "postgres.js")
-    throw invalidOption(
-      "pool must be a pool, or a function such as (url) => new pg.Pool({ connectionString: url }).",
-    );
-  if (orm !== undefined && (typeof orm !== "function" || shapeOf(orm) !== "other"))
-    throw invalidOption("orm must be a function that makes your ORM, such as (pool) => drizzle(pool).");
-  if (entriesOf("routes", routes).length === 0) {
-    if (entriesOf("destinations", destinations).length === 0)
+  checkOptions("", definition, consumerRules);
+  const { routes, destinations = {} } = definition;
+  if (Object.keys(routes).length === 0) {
+    if (Object.keys(destinations).length === 0)
       throw invalidOption("routes needs at least one route, unless the consumer has a destination.");
     retentionFrom(definition.retention);
   }
@@ -126,18 +52,12 @@ export function checkDefinition(definition: ConsumerDefinition): void {
   refuseShared("path", routes, (own, { webhook }) => (webhook === undefined ? [] : [pathOf(own, webhook)]));
 }
 
-function entriesOf<Part>(option: string, parts: Readonly<Record<string, Part>>): readonly [string, Part][] {
-  if (typeof parts !== "object" || parts === null || Array.isArray(parts))
-    throw invalidOption(`${option} must be an object that has them by name.`);
-  return Object.entries(parts);
-}
-
 function checkEach<Part>(
   option: string,
   parts: Readonly<Record<string, Part>>,
   check: (name: string, part: Part) => void,
 ): void {
-  for (const [name, part] of entriesOf(option, parts)) {
+  for (const [name, part] of Object.entries(parts)) {
     try {
       check(name, part);
     } catch (error) {
@@ -153,27 +73,11 @@ function checkRoute(name: string, route: AnyRoute): void {
     );
   if (typeof route !== "object")
     throw invalidOption("A route must be an object, such as { format, handler }.");
-  checkNames("", route, routeNames);
-  const { source, webhook, format, formerNames = [] } = route;
-  checkHandler(route.handler);
-  checkSchema(route.validate);
-  if (route.ignore !== undefined && typeof route.ignore !== "function")
-    refuseOption('ignore must be a function, such as (message) => message.type === "ping"', route.ignore);
+  checkOptions("", route, routeRules);
+  const { source, webhook, format } = route;
   if (route.ignore !== undefined && format === "idempotency-key")
     throw invalidOption(
       'ignore is not for the format "idempotency-key", because each such request needs an answer.',
-    );
-  if (route.decodeJsonValues !== undefined && typeof route.decodeJsonValues !== "boolean")
-    refuseOption("decodeJsonValues must be true or false", route.decodeJsonValues);
-  oneOf("transactions", route.transactions, ["own", "shared", "auto"]);
-  if (route.tenant !== undefined && typeof route.tenant !== "string")
-    throw invalidOption("tenant must be a name. If it differs between messages, give the format tenantFrom.");
-  refuseInvisible("tenant", route.tenant);
-  if (!Array.isArray(formerNames) || formerNames.some((one) => typeof one !== "string"))
-    refuseOption('formerNames must be a list of names, such as ["rabbitmq:payments"]', formerNames);
-  if (source !== undefined && typeof source !== "function")
-    throw invalidOption(
-      "source must be a function, such as (route) => rabbitmq({ ...route, client, queue }).",
     );
   if (source !== undefined && webhook !== undefined)
     throw invalidOption("A route has a source or a webhook. For both, give two routes the same handler.");
@@ -189,11 +93,7 @@ function checkRoute(name: string, route: AnyRoute): void {
 }
 
 function checkWebhook({ format, handler }: AnyRoute, webhook: Webhook): void {
-  if (typeof webhook === "function")
-    throw invalidOption(
-      "webhook must be an object. Call a sender with its options, as in stripe({ secret }).",
-    );
-  checkNames("webhook.", webhook, webhookNames);
+  checkOptions("webhook.", webhook, routeWebhookRules);
   const chosen = senderIn(webhook);
   if (chosen !== undefined && format !== chosen.format && chosen.formatOptions.length > 0)
     throw invalidOption(
@@ -205,8 +105,7 @@ function checkWebhook({ format, handler }: AnyRoute, webhook: Webhook): void {
     );
   if (typeof handler !== "function")
     throw invalidOption("The handler of a webhook takes one message, so it cannot have handleBatch.");
-  if (webhook.receiver !== undefined)
-    checkNames("webhook.", webhook as object, { path: true, receiver: true });
+  if (webhook.receiver !== undefined) refuseUnknownNames("webhook.", webhook, ownReceiverRules);
   else if ((webhook.verify ?? webhook.principal ?? chosen) === undefined)
     throw invalidOption(
       "A webhook needs verify. Otherwise anyone could send messages. Set verify: false if a proxy in front of it checks requests.",
@@ -215,32 +114,20 @@ function checkWebhook({ format, handler }: AnyRoute, webhook: Webhook): void {
 
 function checkDestination(_name: string, destination: DestinationDefinition): void {
   if (typeof destination === "function") return;
-  const { via, deliver, validate, history } = (destination ?? {}) as Partial<
-    OwnDestination & MadeDestination
-  >;
-  destinationWindow(history);
+  const { via, deliver } = (destination ?? {}) as Partial<OwnDestination & MadeDestination>;
   if (typeof (via ?? deliver) !== "function")
     throw invalidOption(
       "A destination needs the function deliver, or via: () => httpDestination({ url }) or the like.",
     );
+  const rules = via === undefined ? ownDestinationRules : madeDestinationRules;
   try {
-    checkNames(
-      "",
-      destination as object,
-      via === undefined ? ownNames : { via: true, validate: true, history: true },
-    );
+    refuseUnknownNames("", destination, rules);
   } catch (error) {
     const advice =
       "A built-in destination and all its options go into via: () => httpDestination({ url, rateLimit }).";
     throw invalidOption(`${(error as Error).message} ${advice}`);
   }
-  checkSchema(validate);
-}
-
-function checkSchema(schema: unknown): void {
-  if (schema === undefined) return;
-  if (typeof (schema as StandardSchemaV1 | null)?.["~standard"]?.validate !== "function")
-    refuseOption("validate must be a Standard Schema, such as one of Zod", schema);
+  checkValues("", destination, rules);
 }
 
 function refuseShared(

@@ -2,7 +2,7 @@ import { invalidOption } from "../errors.ts";
 import type { DeclaredRoute } from "../inbox/routing/declared-route.ts";
 import { refuseOption } from "../message/refuse-option.ts";
 import { showValue } from "../message/show-value.ts";
-import { checkNames, oneOf } from "../options/known-options.ts";
+import { anyOf, anything, checkOptions, type Rule } from "../options/option-rules.ts";
 
 /**
  * Where a route reports the messages that it puts into quarantine. A letter has the message's payload, type, tenant and
@@ -14,8 +14,7 @@ import { checkNames, oneOf } from "../options/known-options.ts";
  *
  * @remarks
  * A message that is retried and fails again gets another entry and another letter. Replays, erasures, operators'
- * commands such as `--give-up`, and messages that are dead letters themselves send none. Neither do replicas of 0.11.0
- * or earlier.
+ * commands such as `--give-up`, and messages that are dead letters themselves send none.
  *
  * If a message has no `content-type` header, its letter goes over HTTP as `application/octet-stream`. So set that header
  * on messages that your own code passes to `process` or `accept`, even with `json`.
@@ -30,6 +29,11 @@ export interface DeadLetters {
 const usualCodes = ["handler-rejected", "attempts-exhausted", "crashed"] as const;
 const allCodes = [...usualCodes, "invalid-payload", "payload-conflict", "effect-conflict", "late"] as const;
 
+const someCodes: Rule = (codes, field) => {
+  if (!Array.isArray(codes)) refuseOption(`${field} must be a list`, codes);
+  for (const code of codes) anyOf(...allCodes)(code, `Each of ${field}`);
+};
+
 /** Reads a route's option `deadLetters`. With `destinations`, it checks the name too. Throws `invalid-option`. */
 export function readDeadLetters(
   given: string | DeadLetters | undefined,
@@ -37,13 +41,11 @@ export function readDeadLetters(
 ): DeclaredRoute["deadLetters"] {
   if (given === undefined) return undefined;
   const options = typeof given === "string" ? { destination: given } : given;
-  checkNames("deadLetters.", options, { destination: true, codes: true });
+  checkOptions<DeadLetters>("deadLetters.", options, { destination: anything, codes: someCodes });
   const { destination, codes = usualCodes } = options;
   if (destinations !== undefined && !Object.hasOwn(destinations, destination))
     throw invalidOption(
       `deadLetters must name one of the consumer's destinations, not ${showValue(destination)}.`,
     );
-  if (typeof codes.map !== "function") refuseOption("deadLetters.codes must be a list", codes);
-  for (const code of codes) oneOf("Each of deadLetters.codes", code, allCodes);
   return { destination, codes };
 }

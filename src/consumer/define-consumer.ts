@@ -2,9 +2,9 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { ignore, invalidOption } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
 import { createLog, type Log } from "../observe/log.ts";
-import { checkNames } from "../options/known-options.ts";
+import { checkOptions } from "../options/option-rules.ts";
 import type { Relay } from "../relay/create-relay.ts";
-import { runDueWith, type DueReport, type RunDueOptions } from "../service/run-due.ts";
+import { runDueRules, runDueWith, type DueReport, type RunDueOptions } from "../service/run-due.ts";
 import type { Service } from "../service/service.ts";
 import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
@@ -22,10 +22,14 @@ import { reportStrays, startConsumer, type StartOptions } from "./start-consumer
 import { resolveRoutes } from "./with-sender.ts";
 
 /** A declared consumer. It makes its pool at the first call that needs it. `Name`: the names of its routes. `Effects`: what it can send. */
-export interface Consumer<Name extends string = string, Effects extends Addressed = Addressed>
-  extends AsyncDisposable, WithOutbox<Effects> {
+export interface Consumer<
+  Name extends string = string,
+  Effects extends Addressed = Addressed,
+> extends AsyncDisposable {
   /** The consumer's name. */
   readonly name: string;
+  /** Requests, cancels and replaces effects in your own transactions, with the consumer's schemas, keys, producer and `validate`. */
+  readonly outbox: ConsumerOutbox<Effects>;
   /**
    * Starts all that it declares: sources, webhooks, a worker for each route, the relay and the cleanup. SIGTERM stops them, and closes the
    * consumer. Rejects for wrong options, and if the database is away or has not been migrated. Await the service's `finished`.
@@ -35,7 +39,7 @@ export interface Consumer<Name extends string = string, Effects extends Addresse
    * Does what is due, and returns: applies stored messages, sends effects, deletes old ids, and calls `onProblem`. Call it from a schedule
    * where no process keeps running. It does not read a route's `source`: those messages stay at the broker until a process calls `start`.
    */
-  runDue(options: Pick<RunDueOptions, "timeLimitMs" | "everyMs">): Promise<DueReport>;
+  runDue(options: RunDueOptions): Promise<DueReport>;
   /** Returns a route, to give it requests or messages from your own code. Throws `invalid-option` for an unknown name. */
   route(name: Name): Route;
   /** Returns its store, for `createAdmin` and `doctor`. With a function as `schema`, name the schema that you mean. */
@@ -47,11 +51,6 @@ export interface Consumer<Name extends string = string, Effects extends Addresse
   with(changes: ConsumerChanges): Consumer<Name, Effects>;
   /** Stops its service, and ends the pool that it has made. A later call opens it again. */
   close(): Promise<void>;
-}
-
-interface WithOutbox<Effects extends Addressed> {
-  /** Requests, cancels and replaces effects in your own transactions, with the consumer's schemas, keys, producer and `validate`. */
-  readonly outbox: ConsumerOutbox<Effects>;
 }
 
 const defining: unique symbol = Symbol.for("transactional-inbox.definition") as never;
@@ -200,7 +199,7 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
       return service;
     },
     async runDue(options) {
-      checkNames("", options, { timeLimitMs: true, everyMs: true });
+      checkOptions("runDue: ", options, runDueRules);
       const own = used();
       const opened = await own.open();
       const workers = [...opened.routes.values()].map((route) => route.work.bind(route));

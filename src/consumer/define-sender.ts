@@ -4,9 +4,19 @@ import { invalidOption } from "../errors.ts";
 import { toFormat } from "../message/formats/formats.ts";
 import { partNames, withParts, type PartOptions } from "../message/formats/parts.ts";
 import { ofSender, type ChosenSender, type SenderDefinition } from "../message/senders/sender.ts";
-import { checkNames, type OptionNames } from "../options/known-options.ts";
-import { wholeNumber } from "../options/whole-number.ts";
-import { webhookNames } from "./check-definition.ts";
+import {
+  aFlag,
+  aFunction,
+  anything,
+  aText,
+  aWholeNumber,
+  checkOptions,
+  mustBe,
+  required,
+  type OptionRules,
+} from "../options/option-rules.ts";
+import { aTolerance } from "../webhooks/webhook-rules.ts";
+import { routeWebhookRules } from "./definition-rules.ts";
 import type { SenderWebhook, Webhook } from "./route-definition.ts";
 
 /** What a route gives to its sender. The options of `Webhook` replace the sender's own choices, and `verify` replaces `secret`. */
@@ -25,20 +35,25 @@ export type Sender<Needs extends string = never> = <Event = unknown>(
   // Without a type argument, TypeScript infers `never` from the route around the call.
 ) => SenderWebhook<[Event] extends [never] ? unknown : Event>;
 
-const definitionNames: OptionNames<SenderDefinition> = {
-  name: true,
-  needs: true,
-  format: true,
-  verify: true,
-  handshake: true,
-  sign: true,
-  faultOfSecret: true,
-  signatureHeaders: true,
-  contentType: true,
-  deliveredStatus: true,
-  repeats: true,
-  timeoutMs: true,
-  maxBodyBytes: true,
+const someNames = mustBe(
+  "a list of names",
+  (names) => Array.isArray(names) && names.every((one) => typeof one === "string"),
+);
+
+const definitionRules: OptionRules<SenderDefinition> = {
+  name: required(aText),
+  needs: someNames,
+  format: required(aFunction),
+  verify: required(aFunction),
+  handshake: aFunction,
+  sign: aFunction,
+  faultOfSecret: aFunction,
+  signatureHeaders: someNames,
+  contentType: aText,
+  deliveredStatus: aWholeNumber(200, 299),
+  repeats: required(aFlag),
+  timeoutMs: required(aWholeNumber(10, 86_400_000)),
+  maxBodyBytes: routeWebhookRules.maxBodyBytes,
 };
 
 /** Defines a sender of webhooks, for routes to use like the built-in ones. See docs/sources/own-senders.md. Throws `invalid-option`. */
@@ -46,27 +61,18 @@ export function defineSender<Needs extends string = never>(
   definition: SenderDefinition<Needs>,
 ): Sender<Needs> {
   const sender = definition as unknown as SenderDefinition;
-  checkNames("defineSender: ", sender, definitionNames);
-  const types = {
-    name: "string",
-    format: "function",
-    verify: "function",
-    repeats: "boolean",
-    timeoutMs: "number",
-  };
-  for (const [name, type] of Object.entries(types))
-    if (typeof sender[name as keyof typeof types] !== type)
-      throw invalidOption(`defineSender: ${name} must be a ${type}.`);
-  wholeNumber("defineSender: timeoutMs", sender.timeoutMs, 1, 10, 86_400_000);
+  checkOptions("defineSender: ", sender, definitionRules);
   return (options) => webhookOf(sender, options);
 }
 
 function webhookOf(sender: SenderDefinition, options: SenderOptions): Webhook {
-  const { receiver: _1, as4: _2, ...ofWebhook } = webhookNames;
-  const needs = Object.fromEntries((sender.needs ?? []).map((name) => [name, true] as const));
-  const ofFormat = { ...partNames, producer: true } as const;
-  const known = { ...ofWebhook, ...ofFormat, ...needs, secret: true, toleranceMs: true } as const;
-  checkNames(`${sender.name}: `, options, known);
+  const { receiver: _1, as4: _2, ...ofWebhook } = routeWebhookRules;
+  const needs = Object.fromEntries((sender.needs ?? []).map((name) => [name, anything]));
+  const ofFormat = Object.fromEntries(
+    [...Object.keys(partNames), "producer"].map((name) => [name, anything]),
+  );
+  const rules = { ...ofWebhook, ...ofFormat, ...needs, secret: anything, toleranceMs: aTolerance };
+  checkOptions(`${sender.name}: `, options, rules);
   const { secret, toleranceMs, producer, verify } = options;
   if (verify !== undefined && (secret ?? toleranceMs) !== undefined)
     throw invalidOption(

@@ -5,7 +5,7 @@ import {
   type SqsLambdaOptions,
 } from "../brokers/sqs/lambda.ts";
 import { invalidOption } from "../errors.ts";
-import { checkNames, trueOrFalse } from "../options/known-options.ts";
+import { aFlag, checkOptions } from "../options/option-rules.ts";
 import { openRouteOf, type Route } from "./route.ts";
 
 /** The options of `sqsLambda` for a route. The format and the tenant are the route's. */
@@ -15,12 +15,8 @@ export type RouteLambdaOptions = Pick<SqsLambdaOptions, "reportBatchItemFailures
 export function routeLambda(route: Route, options: RouteLambdaOptions = {}): SqsLambda {
   if (typeof route.process !== "function")
     throw invalidOption('sqsLambda needs a route of the consumer, such as accounting.route("payments").');
-  checkNames("", options, { reportBatchItemFailures: true });
-  const reportBatchItemFailures = trueOrFalse(
-    "reportBatchItemFailures",
-    options.reportBatchItemFailures,
-    true,
-  );
+  checkOptions("sqsLambda: ", options, { reportBatchItemFailures: aFlag });
+  const { reportBatchItemFailures = true } = options;
   return async (event, context) => {
     const { engine, format, definition } = await openRouteOf(route);
     if (format === undefined)

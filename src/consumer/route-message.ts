@@ -71,7 +71,7 @@ export function checkSourceTenant(route: OpenRoute, { tenant }: Source): void {
 
 /**
  * A format without a producer takes the path, topic or queue of each delivery for it. A message from code has none of them. Its copy by
- * webhook is recognized if that came earlier, or comes to this process. Programs of 0.5.0 rely on the call, so it only warns.
+ * webhook is recognized if that came earlier, or comes to this process. So it only warns.
  */
 function noteInferredProducer(route: OpenRoute, message: Message): void {
   const { producer, id, bytes: body, headers } = message;

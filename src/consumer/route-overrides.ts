@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { showValue } from "../message/show-value.ts";
-import { routeOverrideNames } from "./check-definition.ts";
+import { routeOverrideRules } from "./definition-rules.ts";
 import type { ConsumerChanges, ConsumerDefinition } from "./definition.ts";
 import type { RouteOverrides } from "./route-definition.ts";
 
@@ -8,7 +8,7 @@ type Routes = ConsumerDefinition["routes"];
 
 /** The options among these changes that a route may have too. */
 const replacedBy = (changes: ConsumerChanges): readonly (keyof RouteOverrides)[] =>
-  (Object.keys(routeOverrideNames) as (keyof RouteOverrides)[]).filter((name) => changes[name] !== undefined);
+  (Object.keys(routeOverrideRules) as (keyof RouteOverrides)[]).filter((name) => changes[name] !== undefined);
 
 /** Takes the options that `with` replaces out of the routes. Otherwise a route's own would win. */
 export function withoutOverrides(routes: Routes, changes: ConsumerChanges): Routes {

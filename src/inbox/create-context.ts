@@ -1,5 +1,4 @@
 import { alarmFrom } from "../doctor/alarm.ts";
-import { trueOrFalse } from "../options/known-options.ts";
 import { fingerprintMode } from "../message/fingerprint.ts";
 import { createGate } from "../queue/gate.ts";
 import { RecentOutcomes } from "../queue/recent-outcomes.ts";
@@ -47,12 +46,7 @@ export function createContext(options: EngineOptions, role: Role, share: Share):
     pause: pause.ofRoute(settings.route.name),
     breakers,
     payloadSchema: options.payloadSchema,
-    identify: createIdentify(
-      consumer,
-      mode,
-      settings.idTimeOf,
-      trueOrFalse("keepOrigin", options.keepOrigin, false),
-    ),
+    identify: createIdentify(consumer, mode, settings.idTimeOf, options.keepOrigin ?? false),
     pace,
     inFlight: new InFlight(),
     usage: createHandlerUsage(consumer, settings.log),

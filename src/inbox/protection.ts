@@ -1,5 +1,5 @@
 import { invalidOption } from "../errors.ts";
-import { checkNames, trueOrFalse } from "../options/known-options.ts";
+import { aFlag, checkOptions, mustBe, required, type Rule } from "../options/option-rules.ts";
 import type { Message } from "../message/message.ts";
 import { refuseOption } from "../message/refuse-option.ts";
 
@@ -80,37 +80,39 @@ export const ids = (): IdsProtection => ({ kind: "ids" });
  * message does not move its entity's version, so `expectNext` reports a gap for it.
  */
 export function versions(options: VersionsOptions): VersionsProtection {
-  checkNames("versions: ", options, { entity: true, version: true, expectNext: true });
-  const { entity, version, expectNext } = options;
-  if (typeof entity !== "function")
-    refuseOption("versions: entity must be a function that returns what a message is about", entity);
-  if (typeof version !== "function")
-    refuseOption("versions: version must be a function that returns a message's version", version);
-  return {
-    kind: "versions",
-    entity,
-    version,
-    expectNext: trueOrFalse("versions: expectNext", expectNext, false),
-  };
+  checkOptions("versions: ", options, {
+    entity: required(mustBe("a function that returns what a message is about", isFunction)),
+    version: required(mustBe("a function that returns a message's version", isFunction)),
+    expectNext: aFlag,
+  });
+  const { entity, version, expectNext = false } = options;
+  return { kind: "versions", entity, version, expectNext };
 }
+
+const isFunction = (value: unknown): boolean => typeof value === "function";
 
 /**
  * Remembers how far each partition of a log is applied, for records without ids. It costs a row a partition. It only protects
  * from reading the same log again: if a producer sends a message twice, it is handled twice. Throws `invalid-option`.
  */
 export function offsets(options: OffsetsOptions = {}): OffsetsProtection {
-  checkNames("offsets: ", options, { topicIds: true, accept: true });
+  checkOptions("offsets: ", options, {
+    topicIds: someTopicIds,
+    accept: mustBe("a text or a list of texts", (texts) =>
+      [texts].flat().every((one) => typeof one === "string" && one !== ""),
+    ),
+  });
   const { topicIds = {}, accept = [] } = options;
-  const list = typeof accept === "string" ? [accept] : accept;
-  if (!Array.isArray(list) || !list.every((one) => typeof one === "string" && one !== ""))
-    refuseOption("offsets: accept must be a text or a list of texts", accept);
-  if (typeof topicIds !== "object" || topicIds === null)
-    refuseOption("offsets: topicIds must be an object of topic ids by topic", topicIds);
-  for (const [topic, id] of Object.entries(topicIds as Record<string, unknown>))
-    if (typeof id !== "string" || !/^[A-Za-z0-9+/_=-]{1,100}$/.test(id))
-      refuseOption(`offsets: topicIds.${topic} must be a topic's id`, id);
-  return { kind: "offsets", topicIds, accept: list as readonly string[] };
+  return { kind: "offsets", topicIds, accept: [accept].flat() };
 }
+
+const someTopicIds: Rule = (ids, field) => {
+  if (typeof ids !== "object" || ids === null)
+    refuseOption(`${field} must be an object of topic ids by topic`, ids);
+  for (const [topic, id] of Object.entries(ids as Record<string, unknown>))
+    if (typeof id !== "string" || !/^[A-Za-z0-9+/_=-]{1,100}$/.test(id))
+      refuseOption(`${field}.${topic} must be a topic's id`, id);
+};
 
 /**
  * Remembers nothing, and runs the handler for each delivery. For handlers whose repetition changes nothing, such as `set
@@ -125,18 +127,17 @@ export const idempotent = (): IdempotentProtection => ({ kind: "idempotent" });
 
 const kinds = ["ids", "versions", "offsets", "idempotent"];
 
-/** Returns the protection, by default `ids()`. Throws `invalid-option` for anything else. */
-export function checkProtection(protect: Protection | undefined): Protection {
-  if (protect === undefined) return ids();
-  if (typeof protect === "object" && kinds.includes(protect?.kind)) return protect;
-  return refuseOption("protect must be ids(), versions({ … }), offsets() or idempotent()", protect);
-}
+/** The rule of the option `protect`. */
+export const aProtection: Rule = mustBe(
+  "ids(), versions({ … }), offsets() or idempotent()",
+  (protect) => typeof protect === "object" && kinds.includes((protect as Protection | null)?.kind ?? ""),
+);
 
 /** Throws `invalid-option` if the messages that a caller passes cannot be protected like this. */
 export function checkCaller({ kind }: Protection, caller: string): void {
   if (kind === "offsets")
     throw invalidOption(
-      `${caller} needs ids: protect: offsets() only knows records that inbox.run reads from a log. Use an inbox with protect: ids().`,
+      `${caller} needs ids: protect: offsets() only knows records that a source reads from a log. Use a route with protect: ids().`,
     );
   if (kind === "idempotent" && caller === "processInTransaction")
     throw invalidOption(
@@ -146,10 +147,10 @@ export function checkCaller({ kind }: Protection, caller: string): void {
 
 /** Throws `invalid-option` unless an HTTP receiver can be protected like this. `answersAgain`: a repeated request gets the first response. */
 export function checkReceiver(protect: Protection, answersAgain: boolean): void {
-  checkCaller(protect, "httpReceiver");
+  checkCaller(protect, "A webhook");
   if (answersAgain && protect.kind !== "ids")
     throw invalidOption(
-      `httpReceiver must send the first response to a repeated request, and protect: ${protect.kind}() does not recognize one. Use an inbox with protect: ids().`,
+      `This webhook must send the first response to a repeated request, and protect: ${protect.kind}() does not recognize one. Use a route with protect: ids().`,
     );
 }
 

@@ -21,6 +21,8 @@ import type { Received } from "../message/message.ts";
 import type { Role } from "./lane-context.ts";
 import { schemasEngine } from "./many-schemas/schemas-engine.ts";
 import { longTransactionMs, type SchemaEngine } from "./many-schemas/schemas-run.ts";
+import { checkValues } from "../options/option-rules.ts";
+import { sourceRules, workerRules } from "./option-rules.ts";
 import type { EngineOptions } from "./options.ts";
 import { checkCaller, checkSource } from "./protection.ts";
 import { RouteRequests } from "./report/route-requests.ts";
@@ -142,10 +144,14 @@ function engineInSchema(
     acceptInTransaction: async (tx, message) =>
       inCallersTransaction(acceptInTransaction(context, tx, checked(message, "acceptInTransaction"))),
     run(source, runOptions = {}) {
+      checkValues("", runOptions, { ...workerRules, ...sourceRules });
       checkSource(settings.protect, source);
       return new SourceRun({ ...ofWorkers, source, options: runOptions });
     },
-    work: (workOptions = {}) => workPending({ ...ofWorkers, options: workOptions }),
+    work(workOptions = {}) {
+      checkValues("", workOptions, workerRules);
+      return workPending({ ...ofWorkers, options: workOptions });
+    },
     dryRun: (message, dryRunOptions) => dryRun(context, message, dryRunOptions),
   };
   return { engine, context, wakers };

@@ -22,7 +22,12 @@ export function checkOptions<Options extends object>(
   rules: NoInfer<OptionRules<Options>>,
 ): void {
   refuseUnknownNames(path, options, rules);
-  for (const [name, rule] of Object.entries<Rule>(rules)) {
+  checkValues(path, options, rules);
+}
+
+/** `checkOptions` for an object that has further members of the package's own. Its names were checked where the user gave them. */
+export function checkValues(path: string, options: object, rules: Readonly<Record<string, Rule>>): void {
+  for (const [name, rule] of Object.entries(rules)) {
     const value = (options as Record<string, unknown>)[name];
     if (value !== undefined || rule.isRequired === true) rule(value, path + name);
   }

@@ -27,14 +27,21 @@ export function refuseUnknownNames(path: string, options: unknown, known: object
 function advice(name: string, known: object): string {
   const place = Object.hasOwn(known, "tenantFrom") ? tenantPlaces.get(name) : undefined;
   if (place !== undefined) return `Did you mean tenantFrom: { ${place} }? ${changesIds}`;
-  const { nearest, edits } = Object.keys(known)
-    .map((nearest) => ({ nearest, edits: editsBetween(name.slice(0, 64), nearest) }))
-    .reduce((best, other) => (other.edits < best.edits ? other : best), { nearest: "", edits: Infinity });
+  const { nearest, edits } = nearestName(name, known);
   const question = `Did you mean ${nearest}?`;
   return edits <= 2 && decidesIdentity.test(nearest)
     ? `${question} It decides the ids. ${changesIds}`
     : question;
 }
+
+/** Returns the name of `known` that is most like this one, and by how many letters they differ. */
+export const nearestName = (
+  name: string,
+  known: object,
+): { readonly nearest: string; readonly edits: number } =>
+  Object.keys(known)
+    .map((nearest) => ({ nearest, edits: editsBetween(name.slice(0, 64), nearest) }))
+    .reduce((best, other) => (other.edits < best.edits ? other : best), { nearest: "", edits: Infinity });
 
 /** How many letters must be added, removed or changed to turn one word into the other, ignoring case. */
 function editsBetween(a: string, b: string): number {

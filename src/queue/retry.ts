@@ -1,7 +1,5 @@
 import { delayAfter, type Delays } from "../util/back-off.ts";
-import { checkNames, type OptionNames } from "../options/known-options.ts";
-import { wholeNumber } from "../options/whole-number.ts";
-import { tuned } from "../util/tuning.ts";
+import { aWholeNumber, type OptionRules } from "../options/option-rules.ts";
 
 /** When a failed message or effect is tried again. */
 export interface RetryOptions {
@@ -98,41 +96,28 @@ export interface RetryLimits {
 
 const dayMs = 86_400_000;
 
-const names: OptionNames<RetryOptions> = {
-  delayMs: true,
-  maxDelayMs: true,
-  maxAttempts: true,
-  maxElapsedMs: true,
-  maxOutageMs: true,
+export const retryRules: OptionRules<RetryOptions> = {
+  delayMs: aWholeNumber(0, dayMs),
+  maxDelayMs: aWholeNumber(0, 7 * dayMs),
+  maxAttempts: aWholeNumber(1, 1_000_000),
+  maxElapsedMs: aWholeNumber(0, 3_650 * dayMs),
+  maxOutageMs: aWholeNumber(0, 3_650 * dayMs),
 };
 
-/** Checks every option. Throws `invalid-option` with the field, its rule and the value. */
+/** Fills in the defaults of options that follow `retryRules`. */
 export function retryPolicies(options: RetryOptions, limits: RetryLimits): RetryPolicies {
-  checkNames("retry.", options, names);
-  const { maxElapsedMs } = options;
-  const delayMs = wholeNumber("retry.delayMs", options.delayMs, 1_000, 0, dayMs);
-  const growth = tuned(options, { factor: 2, jitter: limits.jitter });
-  const usualOutageMs = options.maxAttempts === 1 ? 0 : dayMs;
+  const { delayMs = 1_000, maxDelayMs = 300_000, maxAttempts, maxElapsedMs } = options;
+  const { maxOutageMs = maxAttempts === 1 ? 0 : dayMs } = options;
+  const growth = { delayMs, factor: 2, jitter: limits.jitter };
   return {
-    maxOutageMs: wholeNumber("retry.maxOutageMs", options.maxOutageMs, usualOutageMs, 0, 3_650 * dayMs),
-    hasStatedAttempts: options.maxAttempts !== undefined,
-    webhookPatienceMs: options.maxAttempts === undefined ? (maxElapsedMs ?? 3 * dayMs) : 0,
+    maxOutageMs,
+    hasStatedAttempts: maxAttempts !== undefined,
+    webhookPatienceMs: maxAttempts === undefined ? (maxElapsedMs ?? 3 * dayMs) : 0,
     copyPatienceMs: maxElapsedMs ?? 3 * dayMs,
-    counted: {
-      ...growth,
-      delayMs,
-      maxDelayMs: wholeNumber("retry.maxDelayMs", options.maxDelayMs, 300_000, 0, 7 * dayMs),
-      maxAttempts: wholeNumber("retry.maxAttempts", options.maxAttempts, 5, 1, 1_000_000),
-      maxElapsedMs:
-        maxElapsedMs === undefined
-          ? Infinity
-          : wholeNumber("retry.maxElapsedMs", maxElapsedMs, 0, 0, 3_650 * dayMs),
-    },
+    counted: { ...growth, maxDelayMs, maxAttempts: maxAttempts ?? 5, maxElapsedMs: maxElapsedMs ?? Infinity },
     uncounted: {
       ...growth,
-      delayMs,
       maxDelayMs: limits.maxUncountedDelayMs,
-      ...tuned(options, { environment: {} }).environment,
       maxAttempts: limits.maxUncountedFailures,
       maxElapsedMs: Infinity,
     },

@@ -1,7 +1,6 @@
-import { InboxError, invalidOption } from "../errors.ts";
+import { InboxError } from "../errors.ts";
 import type { Log } from "../observe/log.ts";
-import { trueOrFalse, warnOfOption } from "../options/known-options.ts";
-import { wholeNumber } from "../options/whole-number.ts";
+import { aWholeNumber, checkValues } from "../options/option-rules.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { longestTimerMs } from "../util/back-off.ts";
 import { within } from "../util/within.ts";
@@ -22,9 +21,6 @@ export interface OnceOptions {
    */
   readonly everyMs?: number | undefined;
 }
-
-/** For the lists of known options. */
-export const onceNames = { once: true, timeLimitMs: true, everyMs: true } as const;
 
 /** An option of `work` and `start`: the call that they are part of. `Symbol.for`, because a bundle may have two copies of this file. */
 export const ofCall: unique symbol = Symbol.for("transactional-inbox.scheduled-call");
@@ -58,6 +54,7 @@ export interface ScheduledCallParts {
 const closingShare = 0.2;
 const longestClosingMs = 3_000;
 const lookEveryMs = 10;
+const aTime = aWholeNumber(100, 86_400_000);
 
 /** One call that does what is due: its time, and what its workers and relays have found. */
 export class ScheduledCall {
@@ -69,8 +66,6 @@ export class ScheduledCall {
   readonly closingMs: number;
   /** The attempts of its relays. */
   readonly attempts = { sent: 0, failed: 0 };
-  /** How many workers and relays have joined. */
-  parts = 0;
   readonly #given: ScheduledCallParts;
   readonly #endsAt: number;
   /** The same schema comes again in each round, but the doctor need not look twice. */
@@ -88,24 +83,15 @@ export class ScheduledCall {
   }
 
   /** Checks the options of a call. Throws `invalid-option`. */
-  static timesOf({ timeLimitMs, everyMs }: OnceOptions): ScheduledCallParts {
-    return {
-      timeLimitMs: wholeNumber("timeLimitMs", timeLimitMs, 60_000, 100, 86_400_000),
-      everyMs: wholeNumber("everyMs", everyMs, 60_000, 100, 86_400_000),
-    };
+  static timesOf({ timeLimitMs = 60_000, everyMs = 60_000 }: OnceOptions): ScheduledCallParts {
+    checkValues("", { timeLimitMs, everyMs }, { timeLimitMs: aTime, everyMs: aTime });
+    return { timeLimitMs, everyMs };
   }
 
-  /** The call that a worker or a relay with these options belongs to. `undefined` without `once`. Throws `invalid-option`. */
-  static of(options: CallPart & { readonly untilDrained?: boolean | undefined }): ScheduledCall | undefined {
-    if (!trueOrFalse("once", options.once, false)) {
-      if ((options.timeLimitMs ?? options.everyMs) !== undefined)
-        warnOfOption("timeLimitMs and everyMs are ignored without once: true.");
-      return undefined;
-    }
-    if (options.untilDrained === true) throw invalidOption("Give either once or untilDrained, not both.");
-    const call = options[ofCall] ?? new ScheduledCall(ScheduledCall.timesOf(options));
-    call.parts++;
-    return call;
+  /** The call that a worker or a relay with these options belongs to. `undefined` without `once`. */
+  static of(options: CallPart): ScheduledCall | undefined {
+    if (options.once !== true) return undefined;
+    return options[ofCall] ?? new ScheduledCall(ScheduledCall.timesOf(options));
   }
 
   /** Notes a schema that is served, and who is to be told about its problems. */

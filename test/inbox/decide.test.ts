@@ -218,7 +218,7 @@ const table: readonly (readonly [name: string, facts: Facts, verdict: object])[]
 for (const [name, facts, verdict] of table)
   test(`the verdict when ${name}`, () => {
     assert.deepEqual(
-      decide(facts, () => 0),
+      decide(facts, () => 1),
       { ...verdict, batch: facts.batch },
     );
   });

@@ -1,5 +1,5 @@
 // A key belongs to the rows that handlers change, and handlers under several names may change the same rows: a consumer and its
-// corrections, or both names of a rename. Releases up to 0.7.0 lock a key only under their own name, so a transaction locks it under each.
+// corrections, or both names of a rename. A process may know only one of those names, so a transaction locks the key under each.
 import { hasCode } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { query } from "../../store/connection.ts";

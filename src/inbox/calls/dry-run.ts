@@ -1,4 +1,4 @@
-import { checkNames } from "../../options/known-options.ts";
+import { aFlag, checkOptions } from "../../options/option-rules.ts";
 import { codeOf, InboxError } from "../../errors.ts";
 import { errorToStore, withoutSecrets } from "../../message/error-text.ts";
 import { isRejected } from "../../message/message.ts";
@@ -110,7 +110,7 @@ export async function dryRun(
   given: Given,
   options: DryRunOptions = {},
 ): Promise<DryRun> {
-  checkNames("dryRun: ", options, { values: true });
+  checkOptions("dryRun: ", options, { values: aFlag });
   const message = receive(given);
   if (isRejected(message)) throw new InboxError("decision-needs", message.rejected.text);
   const item = newItem(context, message, {

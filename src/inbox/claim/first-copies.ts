@@ -1,5 +1,5 @@
-// Some ids of release 0.6.0 include the time of sending, so a copy that is sent later has another id. They stay, because processes of
-// 0.6.0 may still run. Instead, the first copy notes its id under a name that all copies have, and the later copies take that id.
+// Some ids of release 0.6.0 include the time of sending, so a copy that is sent later has another id. They stay, because the ledger
+// has them. Instead, the first copy notes its id under a name that all copies have, and the later copies take that id.
 import { copyIdentityOf } from "../../message/copy-name.ts";
 import { identityDigest } from "../../message/identity.ts";
 import { query } from "../../store/connection.ts";
@@ -23,7 +23,7 @@ export async function takeFirstIds(context: LaneContext, batch: Batch): Promise<
   const firstIds = await writeNotes(context, [...notes.values()]);
   const later = [...notes].filter(([{ id }, { digest }]) => firstIds.get(digest) !== id);
   if (later.length === 0) return;
-  // A process of 0.6.0 may have taken a later copy under that copy's own id.
+  // Release 0.6.0 may have taken a later copy under that copy's own id.
   const known = await findKnown(
     { rows: (sql, values) => query(context.store, sql, values) },
     later.map(([{ digest }]) => digest),

@@ -1,4 +1,4 @@
-import { checkNames } from "../../options/known-options.ts";
+import { aFunction, anything, checkOptions, mustBe, type Rule } from "../../options/option-rules.ts";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { invalidOption } from "../../errors.ts";
 import { addNotes, asArrived, notesOf, shownAs, withData } from "../../message/create-message.ts";
@@ -23,15 +23,15 @@ export interface TypeDefinition<Schema = unknown, Context = HandlerContext> {
   readonly handler: Handle<DataOf<Schema>, Context>;
 }
 
-/** The handler of one type of message: a function, or a `TypeDefinition` with the older names `schema` and `handle`. */
+/** The handler of one type of message: a function, or a `TypeDefinition`. */
 export type TypeHandler<Schema = unknown, Context = HandlerContext, Data = unknown> =
-  | Handle<Data, Context>
-  | {
-      /** A Standard Schema for the payload's JSON; `message.data` is the result. */
-      readonly schema?: Schema;
-      /** Handles the messages of this type. */
-      readonly handle: Handle<DataOf<Schema>, Context>;
-    };
+  Handle<Data, Context> | TypeDefinition<Schema, Context>;
+
+/** The rule of the option `validate`. */
+export const aSchema: Rule = mustBe(
+  "a Standard Schema, such as one of Zod",
+  (schema) => typeof (schema as StandardSchemaV1 | null)?.["~standard"]?.validate === "function",
+);
 
 /** Narrows a union of events, such as `Stripe.Event`, to those of one type. Any other `Data` stays as it is. */
 type OfType<Data, Type> = [Extract<Data, { readonly type: Type } | { readonly event_type: Type }>] extends [
@@ -73,8 +73,7 @@ export const schemasOfType = (handler: unknown, type: string | undefined): reado
  *   no write, no effect and no `afterCommit`. It may read, and use `set local` or `set_config`. A wrapper that writes has
  *   taken the message, so that its write is not repeated.
  * - With a function of your own around `byType`, the message holds its id until that function has run. If it has to wait
- *   in PostgreSQL, an identical message for another route counts as stored, and a different payload is a conflict. This
- *   also applies to `accept` and `httpReceiver` of the lower-level calls.
+ *   in PostgreSQL, an identical message for another route counts as stored, and a different payload is a conflict.
  *
  * The `around` option does not have the second limit. In a consumer with several routes, a message of an ignored type is
  * never stored to wait. If it would have been stored, as by `accept`, it is acknowledged at once, and `around` does not
@@ -82,27 +81,23 @@ export const schemasOfType = (handler: unknown, type: string | undefined): reado
  */
 export function byType<Schemas, Context = HandlerContext, Data = unknown>(
   handlers: {
-    readonly [Type in keyof Schemas]:
-      | TypeHandler<Schemas[Type], Context, NoInfer<OfType<Data, Type>>>
-      | TypeDefinition<Schemas[Type], Context>;
+    readonly [Type in keyof Schemas]: TypeHandler<Schemas[Type], Context, NoInfer<OfType<Data, Type>>>;
   },
   options: ByTypeOptions<Context>,
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- it must also fit where a handler returns a Response
 ): (message: Message<Data>, context: Context) => any {
   const entries =
     typeof handlers === "object" && !Array.isArray(handlers) ? Object.entries(handlers ?? {}) : [];
-  const given = entries.map(([type, one]): [string, TypeHandler] => [type, withOlderNames(type, one)]);
+  const given = entries.map(([type, one]): [string, TypeHandler] => [type, checked(type, one)]);
   if (given.length === 0)
     throw invalidOption(
       'byType needs an object with at least one type: { "invoice.paid": { validate, handler } }.',
     );
-  const known = new Map(
-    given.map(([type, one]) => [type, handlerOf(type, one as TypeHandler<unknown, Context>)]),
-  );
+  const known = new Map(given.map(([type, one]) => [type, handlerOf(one as TypeHandler<unknown, Context>)]));
   const named = new Map(given);
   const types = collectTypes([...named.keys()], options?.others);
   const other = othersHandler<Context>(options?.others, types);
-  checkNames("byType: ", options, { others: true });
+  checkOptions("byType: ", options, { others: anything });
   // A function in `others` may decode the type itself, so it gets every type that is not spelled exactly like a known one.
   const nameOf = (type: string): string =>
     known.has(type) || typeof options.others === "function" ? type : decodeJsonValue(type);
@@ -133,8 +128,8 @@ export function byType<Schemas, Context = HandlerContext, Data = unknown>(
     [schemasOf](type: string): readonly StandardSchemaV1[] {
       const one = (named.get(nameOf(type)) ?? other) as TypeHandler<StandardSchemaV1>;
       if (typeof one === "function") return schemasOfType(one, type);
-      const nested = schemasOfType(one.handle, type);
-      return one.schema === undefined ? nested : [one.schema, ...nested];
+      const nested = schemasOfType(one.handler, type);
+      return one.validate === undefined ? nested : [one.validate, ...nested];
     },
   });
 }
@@ -143,16 +138,18 @@ const lostTypeText = (lost: string, type: string | undefined): string =>
   `This dead letter was published as ${showValue(lost, 256)}, but has come back as ${showValue(type, 256)}, and no handler takes that type. ` +
   "To apply it, give byType a handler for the new type, and retry it.";
 
-/** Turns `{ validate, handler }` into `{ schema, handle }`. An object with `handle` stays as it is, whatever else it has. */
-function withOlderNames(type: string, given: unknown): TypeHandler {
+/** Throws `invalid-option` unless it gets a function or `{ validate, handler }`. A misspelled `validate` would let every payload through. */
+function checked(type: string, given: unknown): TypeHandler {
+  if (typeof given === "function") return given as TypeHandler;
   const definition = given as TypeDefinition;
-  if (typeof given !== "object" || typeof definition?.handler !== "function" || "handle" in definition)
-    return given as TypeHandler;
+  if (typeof definition?.handler !== "function")
+    throw invalidOption(
+      `The handler of type ${showValue(type)} must be a function, or { validate, handler }. It cannot have handleBatch.`,
+    );
+  checkOptions(`byType: ${type}.`, definition, { validate: aSchema, handler: aFunction });
   const { validate, handler } = definition;
-  // A misspelled `validate` would let every payload through.
-  checkNames(`byType: ${type}.`, definition, { validate: true, handler: true });
   // The copy keeps what a nested `byType` or `injected` has put on the handler.
-  return { schema: validate, handle: Object.assign(handler.bind(given), handler) };
+  return { validate, handler: Object.assign(handler.bind(given), handler) };
 }
 
 /** If one of the handlers needs a provider, their `byType` does too. */
@@ -160,7 +157,7 @@ function injectionIn(
   given: readonly [string, TypeHandler][],
   { others }: ByTypeOptions,
 ): Injection | undefined {
-  const all = [...given.map(([, one]) => (typeof one === "function" ? one : one.handle)), others];
+  const all = [...given.map(([, one]) => (typeof one === "function" ? one : one.handler)), others];
   const name = all.map(injectionOf).find(Boolean)?.name;
   if (name === undefined) return undefined;
   return {
@@ -168,30 +165,21 @@ function injectionIn(
     bind(provide) {
       const handlers = given.map(([type, one]): [string, TypeHandler] => [
         type,
-        typeof one === "function" ? bound(one, provide) : { ...one, handle: bound(one.handle, provide) },
+        typeof one === "function" ? bound(one, provide) : { ...one, handler: bound(one.handler, provide) },
       ]);
       return byType(Object.fromEntries(handlers), { others: bound(others, provide) });
     },
   };
 }
 
-function handlerOf<Context>(type: string, given: TypeHandler<unknown, Context>): Handle<unknown, Context> {
+function handlerOf<Context>(given: TypeHandler<unknown, Context>): Handle<unknown, Context> {
   if (typeof given === "function") return given;
-  const name = showValue(type);
-  // A misspelled `schema` would let every payload through.
-  if (typeof given?.handle !== "function" || (!("schema" in given) && Object.keys(given).length > 1))
-    throw invalidOption(
-      `The handler of type ${name} must be a function, { validate, handler } or { schema, handle }. It cannot be batch(…).`,
-    );
-  checkNames(`byType: ${type}.`, given, { schema: true, handle: true });
-  const schema = given.schema as StandardSchemaV1 | undefined;
-  if (schema === undefined) return (message, context) => given.handle(message, context);
-  if (typeof schema?.["~standard"]?.validate !== "function")
-    refuseOption(`The schema of type ${name} must be a Standard Schema, such as one of Zod`, schema);
+  const schema = given.validate as StandardSchemaV1 | undefined;
+  if (schema === undefined) return given.handler;
   return (message, context) => {
     const handle = (validation: Validation<unknown>): unknown => {
       if (!validation.ok) throw validation.error;
-      return given.handle(withData(message, validation.data), context);
+      return given.handler(withData(message, validation.data), context);
     };
     const validation = validateData(schema, message);
     return "then" in validation ? validation.then(handle) : handle(validation);

@@ -77,8 +77,7 @@ function noteInTask({ command, name }: SavepointCommand, { task, sentAt }: Write
   if (command === "savepoint") task.savepoint ??= name;
   if (command !== "rollback" || name !== task.savepoint) return;
   task.rolledBackAt = task.isInCallback ? sentAt : undefined;
-  // A joined client of 0.11.0 makes plain objects, and notes their rollback itself.
-  if ("on" in task) task.on("undo");
+  task.on("undo");
 }
 
 const has = (use: SavepointUse, wanted: SavepointCommand["command"]): boolean =>

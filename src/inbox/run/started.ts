@@ -2,7 +2,7 @@ import { ignore } from "../../errors.ts";
 
 const started = Symbol("the start of its worker");
 
-/** Notes the start of a run's worker, or of `inbox.work`, on the object that the caller gets. */
+/** Notes the start of a worker on the object that the caller gets. */
 export const withStart = <Part extends object>(part: Part, start: Promise<void> | undefined): Part =>
   Object.defineProperty(part, started, { value: start });
 

@@ -8,7 +8,6 @@ import { cuttableStore } from "../../store/cuttable-store.ts";
 import { listen } from "../../store/queue/hints.ts";
 import { openSlots } from "../../store/queue/slots.ts";
 import type { Store } from "../../store/store.ts";
-import { wholeNumber } from "../../options/whole-number.ts";
 import { within } from "../../util/within.ts";
 import { ServerGate } from "../outage/server-gate.ts";
 import { createStoreWatch } from "../outage/store-watch.ts";
@@ -156,8 +155,7 @@ export function createWorker({
   ...told
 }: WorkerParts): OneWorker {
   const { settings, store, name } = context;
-  const leaseMs = wholeNumber("workerLeaseMs", options.workerLeaseMs, 10_000, 100, 86_400_000);
-  const stopTimeoutMs = wholeNumber("stopTimeoutMs", options.stopTimeoutMs, 10_000, 0, 86_400_000);
+  const { workerLeaseMs: leaseMs = 10_000, stopTimeoutMs = 10_000 } = options;
   const stopping = new AbortController();
   const interrupting = new AbortController();
   // Every lane listens while it works, so more than ten listeners are not a leak.

@@ -1,0 +1,141 @@
+// The rules of each options object in a consumer's definition. They are checked when its module is imported. A build may do that without
+// the environment's variables, so numbers and the like are only checked when the consumer opens: see `whenOpened`.
+import { invalidOption } from "../errors.ts";
+import { checkHandler } from "../inbox/handler.ts";
+import { aConsumerName, anOutbox, engineRules, sourceRules, workerRules } from "../inbox/option-rules.ts";
+import { refuseInvisible } from "../message/check-name.ts";
+import { aSchema } from "../inbox/handlers/by-type.ts";
+import {
+  aFlag,
+  aFunction,
+  anything,
+  mustBe,
+  required,
+  type OptionRules,
+  type Rule,
+} from "../options/option-rules.ts";
+import { destinationRules } from "../relay/destination-rules.ts";
+import { aWebhookPath } from "../service/entrance.ts";
+import { shapeOf } from "../store/drivers/shapes.ts";
+import { webhookRules } from "../webhooks/webhook-rules.ts";
+import type { ConsumerDefinition } from "./definition.ts";
+import type { MadeDestination, OwnDestination } from "./destination-definition.ts";
+import { destinationWindow } from "./history-window.ts";
+import type { RouteOverrides, Webhook } from "./route-definition.ts";
+
+/** A route, whatever its types. */
+export type AnyRoute = ConsumerDefinition["routes"][string];
+
+/** Whether the option `pool` makes a pool. The client of `postgres` is a function too. */
+export const makesPool = (
+  pool: ConsumerDefinition["pool"],
+): pool is Extract<typeof pool, (url: string) => unknown> => typeof pool === "function" && !("end" in pool);
+
+/** Takes only the names of a table whose values the engine or the relay checks. */
+const whenOpened = <Rules extends object>(rules: Rules): Rules =>
+  Object.fromEntries(Object.keys(rules).map((name) => [name, anything])) as Rules;
+
+/** Makes a rule whose error does not show the value, which may hold a password. */
+const unshown =
+  (what: string, holds: (value: never) => boolean): Rule =>
+  (value, field) => {
+    if (!holds(value as never)) throw invalidOption(`${field} must be ${what}.`);
+  };
+
+const byName = unshown(
+  "an object that has them by name",
+  (parts: unknown) => typeof parts === "object" && parts !== null && !Array.isArray(parts),
+);
+
+const { transactions, ...ofEngine } = engineRules;
+
+export const consumerRules: OptionRules<ConsumerDefinition> = {
+  name: required(aConsumerName),
+  pool: required(
+    unshown(
+      "a pool, or a function such as (url) => new pg.Pool({ connectionString: url })",
+      (pool: ConsumerDefinition["pool"]) =>
+        makesPool(pool) || ["pg pool", "postgres.js"].includes(shapeOf(pool)),
+    ),
+  ),
+  ...whenOpened({ ...ofEngine, ...workerRules }),
+  orm: unshown(
+    "a function that makes your ORM, such as (pool) => drizzle(pool)",
+    (orm: unknown) => typeof orm === "function" && shapeOf(orm) === "other",
+  ),
+  // `consumer.outbox` works without opening the consumer.
+  outbox: anOutbox,
+  schema: anything,
+  schemas: anything,
+  payloadKeys: anything,
+  prepare: anything,
+  routes: required(byName),
+  destinations: byName,
+};
+
+/** The options of a consumer that a route can replace for itself. */
+export const routeOverrideRules: OptionRules<RouteOverrides> = {
+  handlerVersion: anything,
+  protect: anything,
+  keepResults: anything,
+  retry: anything,
+  order: anything,
+  isolation: anything,
+  handlerTimeoutMs: anything,
+  lanes: anything,
+};
+
+const isFunction = (value: unknown): boolean => typeof value === "function";
+
+export const routeRules: OptionRules<AnyRoute> = {
+  handler: required(checkHandler),
+  validate: aSchema,
+  ignore: mustBe('a function, such as (message) => message.type === "ping"', isFunction),
+  decodeJsonValues: aFlag,
+  transactions,
+  tenant(tenant) {
+    if (typeof tenant !== "string")
+      throw invalidOption(
+        "tenant must be a name. If it differs between messages, give the format tenantFrom.",
+      );
+    refuseInvisible("tenant", tenant);
+  },
+  formerNames: mustBe(
+    'a list of names, such as ["rabbitmq:payments"]',
+    (names) => Array.isArray(names) && names.every((name) => typeof name === "string"),
+  ),
+  source: unshown("a function, such as (route) => rabbitmq({ ...route, client, queue })", isFunction),
+  webhook: unshown(
+    "an object. Call a sender with its options, as in stripe({ secret })",
+    (webhook: unknown) => !isFunction(webhook),
+  ),
+  format: anything,
+  history: anything,
+  deadLetters: anything,
+  ...routeOverrideRules,
+  ...whenOpened(sourceRules),
+};
+
+/** The options of a `webhook` that has a receiver of its own. */
+export const ownReceiverRules: OptionRules<Pick<Webhook, "path" | "receiver">> = {
+  path: aWebhookPath,
+  receiver: aFunction,
+};
+
+export const routeWebhookRules: OptionRules<Webhook> = { ...webhookRules, ...ownReceiverRules };
+
+export const madeDestinationRules: OptionRules<MadeDestination> = {
+  via: aFunction,
+  validate: aSchema,
+  history: (history) => void destinationWindow(history),
+};
+
+const { maxBatch: _, ...ofDelivery } = destinationRules;
+
+export const ownDestinationRules: OptionRules<OwnDestination> = {
+  deliver: aFunction,
+  recipientOf: aFunction,
+  validate: aSchema,
+  history: madeDestinationRules.history,
+  ...whenOpened(ofDelivery),
+};
