@@ -1,4 +1,5 @@
 import { takesServed, takingServed } from "../webhooks/read/served-request.ts";
+import { formerNamesAdvice } from "../doctor/former-names-advice.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import { storedName } from "../inbox/routing/source-names.ts";
 import type { Run } from "../inbox/run/run.ts";
@@ -190,6 +191,6 @@ export async function reportStrays(opened: OpenConsumer): Promise<void> {
   if (strays.length === 0) return;
   log.error(
     `Messages of ${showValue(definition.name)} wait or are in quarantine under names that no route has: ${strays.map((name) => showValue(name, 256)).join(", ")}. ` +
-      "This process does not handle them, and later messages with their keys wait too. Add each name to the formerNames of its route.",
+      `This process does not handle them, and later messages with their keys wait too. ${formerNamesAdvice(strays)}`,
   );
 }
