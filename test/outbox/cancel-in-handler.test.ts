@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
-import { createInbox, postgres, type HandlerContext, type MessageHandler } from "../../src/index.ts";
+import { postgres, type HandlerContext, type MessageHandler } from "../../src/index.ts";
 import { batch } from "../support/route.ts";
 import { requestedEffects } from "../../src/testing/requested-effects.ts";
 import { message, testInbox } from "../inbox/support.ts";
@@ -85,10 +85,10 @@ for (const transactions of ["auto", "shared", "own"] as const) {
 }
 
 test("a batch handler replaces an encrypted effect", async (t) => {
-  const { pool, schema } = await testInbox(t);
+  const { inboxWith, pool, schema } = await testInbox(t);
   const key = { id: "1", key: randomBytes(32) };
   const store = postgres(pool, { schema, payloadKeys: { current: () => key, byId: () => key } });
-  const inbox = createInbox({ store, consumer: "accounting" });
+  const inbox = inboxWith({ store });
   await inbox.process(message("invoice"), (_, { outbox }) => void outbox.send(mail("a")));
   await inbox.processBatch(
     [message("changed")],
@@ -109,16 +109,16 @@ test("a cancellation that is not awaited fails the message", async (t) => {
 });
 
 test("a new version of a consumer cancels what the old one has requested", async (t) => {
-  const { inbox, store } = await testInbox(t);
+  const { inbox, inboxWith, store } = await testInbox(t);
   await inbox.process(message("invoice"), (_, { outbox }) => void outbox.send(mail("a")));
-  const next = createInbox({ store, consumer: "accounting@2" });
+  const next = inboxWith({ consumer: "accounting@2" });
   const { result } = await next.process(message("paid"), (_, { outbox }) => outbox.cancel(target("a")));
   assert.deepEqual([result, await waitingIn(store)], ["cancelled", []]);
 });
 
 test("a version that lags does not put an older replacement back", async (t) => {
-  const { inbox, store } = await testInbox(t);
-  const next = createInbox({ store, consumer: "accounting@2" });
+  const { inbox, inboxWith, store } = await testInbox(t);
+  const next = inboxWith({ consumer: "accounting@2" });
   await inbox.process(message("invoice"), (_, { outbox }) => void outbox.send(mail("a")));
   const extend: MessageHandler = async ({ id }, { outbox }) => {
     await outbox.replace(mail("a", "draft"));
@@ -138,8 +138,7 @@ test("a version that lags does not put an older replacement back", async (t) => 
 });
 
 test("a replay that sends no effects takes none back", async (t) => {
-  const { lines, replay, store } = await testReplay(t);
-  const inbox = createInbox({ store, consumer: "accounting" });
+  const { inbox, lines, replay, store } = await testReplay(t);
   await inbox.process(message("invoice"), (_, { outbox }) => void outbox.send(mail("a")));
   const run = (consumer: string, effects?: "drop") =>
     replay({

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { createAdmin } from "../../src/operate/admin.ts";
 import { effectResults } from "../../src/operate/effect-results.ts";
 import type { EffectInput } from "../../src/outbox/effect.ts";
-import { again, refused } from "../../src/relay/answer.ts";
+import { again, refused, sent, type Answer } from "../../src/relay/answer.ts";
 import type { Effect } from "../../src/relay/effect.ts";
 import {
   effect,
@@ -35,7 +35,7 @@ async function desk(t: Scope, ...effects: readonly EffectInput[]) {
   return {
     ...place,
     arrived,
-    deliver: (one: Effect): void => void arrived.push(one.id),
+    deliver: (one: Effect): Answer => (arrived.push(one.id), sent()),
     cancel: (id: string) => commit((tx) => outbox.cancel(tx, { destination: "there", id })),
     replace: (id: string, more: Partial<EffectInput>) => commit((tx) => outbox.replace(tx, effect(id, more))),
     outcome: async (id: string) =>
@@ -143,7 +143,7 @@ test("an effect in hand may have been sent: the relay is not held up, and does n
   const { commit, outbox, arrived, outcome, attempts } = place;
   const { opened, open } = gate();
   let calls = 0;
-  async function deliver(one: Effect): Promise<unknown> {
+  async function deliver(one: Effect): Promise<Answer> {
     calls++;
     await opened;
     return one.id === "fails" ? again("not now", { afterMs: 86_400_000 }) : place.deliver(one);
@@ -243,7 +243,7 @@ test("an effect in a bundle is cancelled or replaced, and the others keep their 
   );
   const seen: string[] = [];
   const relay = await startRelay(t, place, {
-    there: (one) => void seen.push(`${one.id.at(-1)} ${one.text()}`),
+    there: (one) => (seen.push(`${one.id.at(-1)} ${one.text()}`), sent()),
   });
   await relay.start({ untilDrained: true });
   assert.deepEqual(seen, ["0 old", "2 new", "3 old"]);
@@ -255,7 +255,9 @@ test("a replacement has its own body and time, keeps its place, and survives a c
   const { replace, commit, outbox, store, waiting } = place;
   assert.equal(await replace("put off", { delayMs: monthMs }), "replaced");
   const seen: unknown[] = [];
-  await startRelay(t, place, { there: (one) => void seen.push([one.id, one.text(), one.type, one.key]) });
+  await startRelay(t, place, {
+    there: (one) => (seen.push([one.id, one.text(), one.type, one.key]), sent()),
+  });
   await until(async () => (await createAdmin({ store }).countWaiting({ state: "behind" })) === 1);
   await assert.rejects(replace("reminder", { key: "other" }), { code: "invalid-effect" });
   await commit(async (tx) => {

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import { effectIdOf, effectResults } from "../../src/operate/effect-results.ts";
 import { refused, sent } from "../../src/relay.ts";
 import { message } from "../inbox/support.ts";
 import { effect, startRelay, until } from "../relay/support.ts";
+import { TestRoute } from "../support/route.ts";
 import { testOutbox } from "./support.ts";
 
 test("a duplicate message is answered with what was sent for the first one", async (t) => {
   const place = await testOutbox(t);
   const { store } = place;
   await startRelay(t, place, { payments: (given) => sent({ receipt: `r-${given.text()}` }, 201) });
-  const inbox = createInbox({ store, consumer: "orders" });
+  const inbox = new TestRoute({ store, consumer: "orders" });
   const receive = async (id: string) => {
     const given = message(id);
     const { outcome } = await inbox.process(given, (order, { outbox }) => {

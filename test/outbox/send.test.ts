@@ -9,7 +9,7 @@ import { CompiledQuery, Kysely, PostgresDialect } from "kysely";
 import fc from "fast-check";
 import type { InboxError } from "../../src/errors.ts";
 import { checkEffect } from "../../src/outbox/check-effect.ts";
-import { testOutbox } from "../support/outbox.ts";
+import { testOutbox as outboxOver } from "../support/outbox.ts";
 import { derivedEffectId, effectDigest } from "../../src/outbox/effect-id.ts";
 import type { EffectInput } from "../../src/outbox/effect.ts";
 import { postgres } from "../../src/store/postgres.ts";
@@ -128,7 +128,7 @@ test("the same id is the same effect: asked for again it adds nothing, with anot
     );
   }
   // Another destination, tenant or producer is another effect.
-  const another = testOutbox({ store, producer: "billing" });
+  const another = outboxOver({ store, producer: "billing" });
   await commit(async (client) => {
     assert.equal((await outbox.send(client, { ...other, destination: "sms" })).fresh, true);
     assert.equal((await outbox.send(client, { ...other, tenant: "acme" })).fresh, true);
@@ -286,9 +286,9 @@ test("what cannot be an effect is refused before anything is sent, and the text 
   assert.deepEqual(await waiting(), []);
   const store = postgres(await testPool(t));
   for (const producer of ["", "a\0", "x".repeat(513), 7, undefined]) {
-    assert.throws(() => testOutbox({ store, producer: producer as string }), { code: "invalid-option" });
+    assert.throws(() => outboxOver({ store, producer: producer as string }), { code: "invalid-option" });
   }
-  assert.throws(() => testOutbox({ store: {} as never, producer: "p" }), { code: "invalid-option" });
+  assert.throws(() => outboxOver({ store: {} as never, producer: "p" }), { code: "invalid-option" });
 });
 
 test("json that would lose something is refused with the path of the value, and the value is not quoted", () => {
@@ -330,7 +330,7 @@ test("json that would lose something is refused with the path of the value, and 
 
 test("json is written with its content type, and headers of the outbox give way to the effect's own", async (t) => {
   const { store, commit, pool } = await testOutbox(t);
-  const outbox = testOutbox({
+  const outbox = outboxOver({
     store,
     producer: "orders",
     headers: () => ({ traceparent: "00-1-2-01", source: "outbox" }),

@@ -1,16 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { effectIdOf, effectResults, type HandlerContext, type Inbox } from "../../src/index.ts";
+import { effectIdOf, effectResults, type HandlerContext } from "../../src/index.ts";
 import { testOutbox } from "../support/outbox.ts";
-import { batch } from "../support/route.ts";
-import { declared } from "../../src/options/rules.ts";
+import { batch, type TestRoute } from "../support/route.ts";
 import type { Store } from "../../src/store/store.ts";
 import { requestedEffects } from "../../src/testing/requested-effects.ts";
-import { message, testInbox, type TestInboxOptions } from "../inbox/support.ts";
+import { message, testInbox, type TestInbox } from "../inbox/support.ts";
 import { keepLog } from "../support/log.ts";
 import { inTransaction } from "./support.ts";
 
-const strict = { [declared]: true } as TestInboxOptions;
 const mail = (id: string, payload = "first") => ({ destination: "mail", id, payload, delayMs: 60_000 });
 
 const waitingIn = async (store: Store): Promise<readonly string[]> =>
@@ -20,7 +18,7 @@ let messages = 0;
 
 /** Handles a new message of a tenant, and returns the handler's result or the code of its error. */
 async function handle(
-  inbox: Inbox,
+  inbox: TestRoute,
   tenant: string,
   work: (outbox: HandlerContext["outbox"]) => unknown,
 ): Promise<unknown> {
@@ -30,8 +28,12 @@ async function handle(
   return error === undefined ? result : (error as { code?: string }).code;
 }
 
-test("in a declared consumer, send, replace and cancel inherit the tenant unless they name one", async (t) => {
-  const { inbox, store, logged } = await testInbox(t, strict);
+/** Requests an effect as handlers did before they were declared: without a tenant, and without the mark that says that this is meant. */
+const requestAsBefore = ({ store, pool }: TestInbox, id: string) =>
+  inTransaction(pool, (tx) => testOutbox({ store, producer: "accounting" }).send(tx, mail(id)));
+
+test("send, replace and cancel inherit the tenant unless they name one", async (t) => {
+  const { inbox, store, logged } = await testInbox(t);
   for (const tenant of ["a", "b", "c"]) await handle(inbox, tenant, (outbox) => outbox.send(mail("r")));
   await handle(inbox, "a", (outbox) => outbox.send({ ...mail("none"), tenant: "" }));
   await handle(inbox, "a", (outbox) => outbox.send({ ...mail("other"), tenant: "z" }));
@@ -45,7 +47,7 @@ test("in a declared consumer, send, replace and cancel inherit the tenant unless
 });
 
 test("effectResults finds an effect without an id under the tenant of its message", async (t) => {
-  const { inbox, store } = await testInbox(t, strict);
+  const { inbox, store } = await testInbox(t);
   const order = { producer: "shop", id: "o1", tenant: "a", payload: "{}" };
   await inbox.process(order, (_, { outbox }) => void outbox.send({ destination: "mail", json: {} }));
   const name = {
@@ -57,8 +59,8 @@ test("effectResults finds an effect without an id under the tenant of its messag
   assert.equal((await effectResults(store, [name]))[0]?.outcome, "waiting");
 });
 
-test("a declared batch handler must name the tenant if its messages have one", async (t) => {
-  const { inbox, store } = await testInbox(t, strict);
+test("a batch handler must name the tenant if its messages have one", async (t) => {
+  const { inbox, store } = await testInbox(t);
   const handler = batch((list, { outbox }) => list.forEach(({ id }) => outbox.send(mail(id))));
   const results = await inbox.processBatch([message("1"), message("2", { tenant: "a" })], handler);
   assert.equal(results[0]?.outcome, "applied");
@@ -67,13 +69,13 @@ test("a declared batch handler must name the tenant if its messages have one", a
 });
 
 test("effects from before the declaration are replaced and cancelled, and are not sent twice", async (t) => {
-  const { inbox: before, inboxWith, store, logged } = await testInbox(t);
-  for (const id of ["kept", "moved", "paid"]) await handle(before, "a", (outbox) => outbox.send(mail(id)));
-  assert.equal(logged.filter((line) => /its effect has none.*tenants\.test\.ts:\d+/.test(line)).length, 1);
-  const bundled = await handle(before, "a", (outbox) =>
-    Array.from({ length: 16 }, () => outbox.send({ destination: "bulk", payload: "x" })).at(0),
+  const place = await testInbox(t);
+  const { inbox, store, logged } = place;
+  for (const id of ["kept", "moved", "paid"]) await requestAsBefore(place, id);
+  // Effects without an id never get the mark.
+  const bundled = await handle(inbox, "a", (outbox) =>
+    Array.from({ length: 16 }, () => outbox.send({ destination: "bulk", payload: "x", tenant: "" })).at(0),
   );
-  const inbox = inboxWith(strict);
   assert.equal(
     await handle(inbox, "a", (outbox) => outbox.cancel({ destination: "bulk", id: String(bundled) })),
     "cancelled",
@@ -95,7 +97,8 @@ test("effects from before the declaration are replaced and cancelled, and are no
 });
 
 test("a tenant does not take the effect that a declared consumer has requested without a tenant", async (t) => {
-  const { inbox, inboxWith, store, logged } = await testInbox(t, strict);
+  const place = await testInbox(t);
+  const { inbox, store, logged } = place;
   await handle(inbox, "", (outbox) => ["sent", "other", "kept"].map((id) => outbox.send(mail(id))));
   await handle(inbox, "z", (outbox) => outbox.send({ ...mail("named"), tenant: "" }));
   await handle(inbox, "", (outbox) => (outbox.send(mail("early")), outbox.replace(mail("early", "second"))));
@@ -107,9 +110,7 @@ test("a tenant does not take the effect that a declared consumer has requested w
   assert.ok(!logged.some((line) => line.includes("Both count as one effect")));
 
   // The mark ends with its transaction.
-  await handle(inboxWith({ [declared]: false } as TestInboxOptions), "a", (outbox) =>
-    outbox.send(mail("older")),
-  );
+  await requestAsBefore(place, "older");
   await handle(inbox, "a", (outbox) => outbox.send(mail("older")));
   assert.deepEqual((await waitingIn(store)).toSorted(), [
     "a|other second",
@@ -124,12 +125,15 @@ test("a tenant does not take the effect that a declared consumer has requested w
 });
 
 test("a declared version does not send again what an earlier version has requested without a tenant", async (t) => {
-  const { inboxWith, store } = await testInbox(t);
-  for (const options of [{ consumer: "balances@1" }, { ...strict, consumer: "balances@2" }])
-    await inboxWith(options).process(message("m", { tenant: "a" }), (_, { outbox }) => {
-      outbox.send(mail("named"));
-      outbox.send({ destination: "mail", payload: "unnamed" });
+  const { inboxWith, store, pool } = await testInbox(t);
+  const handleIn = (consumer: string, named: { tenant?: string }) =>
+    inboxWith({ consumer }).process(message("m", { tenant: "a" }), (_, { outbox }) => {
+      outbox.send({ ...mail("named"), ...named });
+      outbox.send({ destination: "mail", payload: "unnamed", ...named });
     });
+  await handleIn("balances@1", { tenant: "" });
+  await pool.query("update effect set is_declared = null");
+  assert.equal((await handleIn("balances@2", {})).outcome, "applied");
   assert.deepEqual(
     (await requestedEffects(store)).map(({ tenant }) => tenant),
     ["", ""],

@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createAdmin, retryIn, type MessageHandler } from "../../src/index.ts";
-import { testOutbox } from "../support/outbox.ts";
-import { declared } from "../../src/options/rules.ts";
+import { testOutbox as outboxOver } from "../support/outbox.ts";
 import { again } from "../../src/relay/answer.ts";
-import { message, testInbox, type TestInboxOptions } from "../inbox/support.ts";
+import { message, testInbox } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
-import { keepLog } from "../support/log.ts";
 import { until } from "../support/wait.ts";
 import { inTransaction, testOutbox } from "./support.ts";
 
@@ -51,20 +49,17 @@ test("a destination may ask to wait until a time that has passed", () => {
   assert.deepEqual([pauseMs, afterMs], [undefined, undefined]);
 });
 
-test("an effect that expires before it is due is refused in a declared consumer, and warned about elsewhere", async (t) => {
-  const { inbox, inboxWith, store, pool, logged } = await testInbox(t);
+test("an effect that expires before it is due is refused", async (t) => {
+  const { inbox, store, pool } = await testInbox(t);
   const never = { ...mail, delayMs: 3_000, lifetimeMs: 2_000 };
   const send: MessageHandler = (_, { outbox }) => void outbox.send(never);
   const replace: MessageHandler = (_, { outbox }) => outbox.replace(never);
   for (const [id, handler] of Object.entries({ send, replace })) {
-    const { error } = await inboxWith({ [declared]: true } as TestInboxOptions).process(message(id), handler);
+    const { error } = await inbox.process(message(id), handler);
     assert.match(error!.message, /due after 3000 ms, but expires after 2000 ms/);
   }
-  for (const id of ["1", "2"]) assert.equal((await inbox.process(message(id), send)).outcome, "applied");
-  const own = keepLog();
-  await inTransaction(pool, (tx) =>
-    testOutbox({ store, producer: "api", logger: own.logger }).send(tx, never),
+  await assert.rejects(
+    inTransaction(pool, (tx) => outboxOver({ store, producer: "api" }).send(tx, never)),
+    { code: "invalid-effect", message: /due after 3000 ms, but expires after 2000 ms/ },
   );
-  for (const lines of [logged, own.logged])
-    assert.equal(lines.filter((line) => /never sent.*times\.test\.ts:\d+/.test(line)).length, 1);
 });

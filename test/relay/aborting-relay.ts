@@ -32,7 +32,7 @@ const relay = createRelay({
       },
       maxBatch: 10,
     },
-    elsewhere: deliver,
+    elsewhere: (effect) => deliver(effect).then(() => sent()),
   },
 });
 await relay.start();

@@ -7,6 +7,7 @@ import { derivedEffectId } from "../../src/outbox/effect-id.ts";
 import type { EffectInput } from "../../src/outbox/effect.ts";
 import { identityDigest } from "../../src/message/identity.ts";
 import { effectResults } from "../../src/operate/effect-results.ts";
+import { sent } from "../../src/relay/answer.ts";
 import { postgres } from "../../src/store/postgres.ts";
 import { sql } from "../../src/store/statement.ts";
 import { message, testInbox } from "../inbox/support.ts";
@@ -53,6 +54,7 @@ test("what handlers ask for by the hundred is one row in their transaction, and 
     there: async (each) => {
       arrived.push(each.id);
       if (each.key === "a") texts.push(each.text()!);
+      return sent();
     },
   });
   await until(() => arrived.length >= 198);
@@ -185,7 +187,7 @@ test("a handler may write an id of the kind that follows from messages itself, a
     outcomes.flatMap(({ outcome }, i) => (outcome === "applied" ? [] : [`m${i} ${outcome}`])),
     ["m30 rejected"],
   );
-  const relay = await startRelay(t, place, { there: async () => undefined });
+  const relay = await startRelay(t, place, { there: () => sent() });
   await until(
     async () => (await place.pool.query("select from attempt where outcome = 'sent'")).rowCount === 39,
   );

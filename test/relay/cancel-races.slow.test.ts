@@ -11,6 +11,7 @@ import { hasCode } from "../../src/errors.ts";
 import { groupBy } from "../../src/util/group-by.ts";
 import { inTransaction, testOutbox } from "../outbox/support.ts";
 import { buildReleased } from "../releases/build-release.ts";
+import { lastRelease } from "../releases/releases.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { testRandom } from "../support/seed.ts";
 import { effect, until } from "./support.ts";
@@ -18,7 +19,7 @@ import { effect, until } from "./support.ts";
 /** `CANCEL_RACES=10000` runs more. */
 const races = Number(process.env["CANCEL_RACES"] ?? 1_200);
 const [lanes, atOnce] = [3, 10];
-const files = ["src/index.ts", "src/relay.ts"];
+const files = ["src/index.ts"];
 
 test(
   "no effect is both cancelled and delivered, beside relays of two releases that are frozen and killed",
@@ -34,7 +35,7 @@ test(
     const code = files.map((file) => `export * from "../../${file}";`).join("\n");
     const libraries = [
       await bundle({ name: "today", directory: import.meta.dirname, code }),
-      await buildReleased("80943bf5", files),
+      await buildReleased(lastRelease, files),
     ];
     async function start(at: number): Promise<ChildProcess> {
       const child = fork(program, [libraries[at]!, url, schema, log], { execArgv: [] });

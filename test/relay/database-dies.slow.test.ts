@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import pg from "pg";
-import { testOutbox } from "../support/outbox.ts";
+import { testOutbox as outboxOver } from "../support/outbox.ts";
+import { sent } from "../../src/relay/answer.ts";
 import { createRelay } from "../../src/relay/create-relay.ts";
 import { migrate } from "../../src/store/schema/install.ts";
 import { postgres } from "../../src/store/postgres.ts";
@@ -24,7 +25,7 @@ test("the database is killed under a relay: it goes on by itself, loses nothing,
   onTestEnd(t, () => pool.end());
   await migrate(pool);
   const store = postgres(pool);
-  const outbox = testOutbox({ store, producer: "orders" });
+  const outbox = outboxOver({ store, producer: "orders" });
   const arrived: string[] = [];
   let hold: Promise<void> | undefined;
   const relay = createRelay({
@@ -33,6 +34,7 @@ test("the database is killed under a relay: it goes on by itself, loses nothing,
       there: async ({ id }) => {
         await hold;
         arrived.push(id);
+        return sent();
       },
     },
     workerLeaseMs: 1_000,
@@ -80,7 +82,7 @@ test("two relays behind PgBouncer in transaction mode share the work in order", 
   const store = postgres(pool, { schema: place.schema });
   const arrived: string[] = [];
   const relays = [0, 1].map(() =>
-    createRelay({ store, destinations: { there: async ({ id }) => void arrived.push(id) } }),
+    createRelay({ store, destinations: { there: async ({ id }) => (arrived.push(id), sent()) } }),
   );
   for (const relay of relays) onTestEnd(t, () => relay.stop());
   await Promise.all(relays.map((relay) => relay.start()));

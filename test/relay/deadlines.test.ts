@@ -27,6 +27,7 @@ test("an effect whose lifetime ends in the relay's hand is not sent", async (t) 
     there: async ({ id }: Effect) => {
       seen.push(id);
       await until(() => haveLifetimesEnded(place));
+      return sent();
     },
   });
   await place.commit((client) =>

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import { isAgain, kindOf } from "../../src/relay/answer.ts";
 import { effectOf } from "../../src/relay/effect.ts";
 import { inboxDestination } from "../../src/relay/inbox-destination.ts";
@@ -10,6 +9,7 @@ import { postgres } from "../../src/store/postgres.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { moveHorizon } from "../support/horizon.ts";
 import { ownServer, testDatabase } from "../support/postgres.ts";
+import { TestRoute } from "../support/route.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { effect, openDestination, startRelay, takeEffects, until } from "./support.ts";
 
@@ -18,7 +18,7 @@ async function receiver(t: Scope, url?: string) {
   await migrate(pool, { schema });
   await pool.query("create table receipt (n bigint generated always as identity, id text not null)");
   const store = postgres(pool, { schema });
-  return { pool, store, inbox: createInbox({ store, consumer: "ledger" }) };
+  return { pool, store, inbox: new TestRoute({ store, consumer: "ledger" }) };
 }
 
 test("effects become messages of another inbox, each applied once and a key in its order", async (t) => {
@@ -30,7 +30,9 @@ test("effects become messages of another inbox, each applied once and a key in i
     ]);
   });
   onTestEnd(t, () => work.stop().then(() => undefined));
-  await startRelay(t, place, { there: inboxDestination({ store: there.store, consumer: "ledger" }) });
+  await startRelay(t, place, {
+    there: inboxDestination({ store: there.store, consumer: "ledger", route: "events" }),
+  });
   const ids = Array.from({ length: 300 }, (_, i) => `m${i}`);
   await place.commit((client) =>
     place.outbox.sendAll(

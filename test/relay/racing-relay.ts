@@ -1,4 +1,4 @@
-// A relay process of any release, for cancel-races.slow.test.ts. It writes down each effect that arrives before it answers.
+// A relay process of this release or the last, for cancel-races.slow.test.ts. It writes down each effect that arrives before it answers.
 import { appendFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import pg from "pg";
@@ -6,8 +6,7 @@ import type * as core from "../../src/index.ts";
 import type * as relay from "../../src/relay.ts";
 
 const [library = "", url, schema, log = ""] = process.argv.slice(2);
-const { again, createRelay, postgres, sent } = (await import(pathToFileURL(library).href)) as typeof core &
-  typeof relay;
+const { again, defineConsumer, sent } = (await import(pathToFileURL(library).href)) as typeof core;
 const pool = new pg.Pool({ connectionString: url, max: 3 });
 pool.on("error", () => undefined);
 process.once("disconnect", () => process.exit());
@@ -21,11 +20,13 @@ async function deliver(effect: relay.Effect): Promise<relay.Answer> {
 }
 
 const quiet = (): void => undefined;
-await createRelay({
-  store: postgres(pool, { schema }),
+await defineConsumer({
+  name: "orders",
+  pool,
+  schema,
   workerLeaseMs: 1_000,
   maxCrashes: 1_000,
   logger: { debug: quiet, info: quiet, warn: quiet, error: quiet },
   destinations: { there: { deliver, retry: { delayMs: 20, maxDelayMs: 100 } } },
-}).start();
+}).start({ port: false, signals: false });
 process.send!("started");

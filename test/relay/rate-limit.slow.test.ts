@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createAdmin } from "../../src/operate/admin.ts";
-import { testOutbox } from "../support/outbox.ts";
+import { testOutbox as outboxOver } from "../support/outbox.ts";
 import { again, sent } from "../../src/relay/answer.ts";
 import { createRelay } from "../../src/relay/create-relay.ts";
 import type { Effect } from "../../src/relay/effect.ts";
@@ -291,7 +291,7 @@ test("with many schemas, the destination has one limit, and each schema its own 
   const { pool } = await tenantDatabase(t, ["a", "b"]);
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}`, schemas: "tenant_*" });
   for (const name of ["a", "b"]) {
-    const outbox = testOutbox({ store: store.storeOf(`tenant_${name}`), producer: name });
+    const outbox = outboxOver({ store: store.storeOf(`tenant_${name}`), producer: name });
     const effects = ["whole", "each"].flatMap((destination) =>
       many(10).map((one) => ({ ...one, destination })),
     );

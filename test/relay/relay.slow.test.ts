@@ -18,7 +18,7 @@ test("sends what is committed, keeps what the destination answered, and leaves n
   await startRelay(t, place, {
     there: (given: Effect) => {
       seen.push(given);
-      return { receipt: 7 };
+      return sent({ receipt: 7 });
     },
   });
   const time = new Date("2026-01-02T03:04:05.678Z");
@@ -60,7 +60,7 @@ test("a transaction that commits after later ones is not passed over", async (t)
   onTestEnd(t, () => slow.release());
   await slow.query("begin");
   await place.outbox.send(slow, effect("early"));
-  await startRelay(t, place, { there: ({ id }: Effect) => void seen.push(id) });
+  await startRelay(t, place, { there: ({ id }: Effect) => (seen.push(id), sent()) });
   await place.commit((client) => place.outbox.send(client, effect("late")));
   await until(place.attempts, (attempts) => attempts.includes("late: sent"));
   await slow.query("commit");
@@ -321,6 +321,7 @@ test("a delayed effect is not sent before, and one whose time is over not at all
         [id],
       );
       seen.push(rows[0]!.early ? `${id}, early` : id);
+      return sent();
     },
   });
   await until(place.attempts, (attempts) => attempts.length === 4);
@@ -343,7 +344,7 @@ test("a destination that does not answer is paused, counts against no effect, an
         return Promise.resolve(sent());
       },
     },
-    there: () => undefined,
+    there: () => sent(),
   });
   const ids = Array.from({ length: 200 }, (_, i) => `m${i}`);
   await place.commit((client) =>
@@ -590,6 +591,7 @@ test("a relay that lost its lease sends nothing more and writes nothing over the
         await opened;
         // What is asked for later, either of them may send.
         if (id === "1") throw new Error("It comes too late.");
+        return sent();
       },
     },
     { workerLeaseMs: 200 },
@@ -601,7 +603,7 @@ test("a relay that lost its lease sends nothing more and writes nothing over the
     ),
   );
   await until(() => first.length === 1);
-  await startRelay(t, place, { there: ({ id }: Effect) => void second.push(id) });
+  await startRelay(t, place, { there: ({ id }: Effect) => (second.push(id), sent()) });
   await until(place.waiting, (waiting) => waiting.length === 0);
   assert.deepEqual(second, ["1", "2", "3"]);
   open();
@@ -624,18 +626,15 @@ test("destinations that no relay has served for a day are no longer listed", asy
      select gen_random_uuid(), queue, now() - interval '2 days', now() - interval '2 days'
        from unnest(array['>', '>gone']) as queue`,
   );
-  await startRelay(t, place, { there: () => undefined });
+  await startRelay(t, place, { there: () => sent() });
   const names = (await createAdmin({ store: place.store }).status()).map(({ destination }) => destination);
   assert.ok(!names.includes("gone"));
 });
 
 test("options that break their rule are refused with field, rule and value", async (t) => {
   const { store } = await testOutbox(t);
-  const there = () => undefined;
+  const there = () => sent();
   const wrong: [unknown, RegExp][] = [
-    [{ store: {}, destinations: { there } }, /store must be/],
-    [{ store, destinations: {} }, /at least one/],
-    [{ store }, /at least one/],
     [{ store, destinations: { there: {} } }, /"there" must be a function/],
     [{ store, destinations: { there: { deliver: there, concurrency: 0 } } }, /concurrency.*got 0/],
     [{ store, destinations: { there: { deliver: there, afterRefusal: "stop" } } }, /afterRefusal.*"stop"/],

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { requestHeaders } from "../../src/brokers/http/request-headers.ts";
 import { outgoingMessage } from "../../src/brokers/rabbitmq/outgoing-message.ts";
 import { effectDigest } from "../../src/outbox/effect-id.ts";
-import { testOutbox } from "../support/outbox.ts";
+import { testOutbox as outboxOver } from "../support/outbox.ts";
 import { again, sent } from "../../src/relay/answer.ts";
 import type { Destination } from "../../src/relay/destination.ts";
 import { testOutbox, type TestOutbox } from "../outbox/support.ts";
@@ -19,7 +19,7 @@ import {
 } from "./support.ts";
 
 const request = ({ store, commit }: TestOutbox, producer: string): Promise<unknown> =>
-  commit((client) => testOutbox({ store, producer }).send(client, effect("charge/1")));
+  commit((client) => outboxOver({ store, producer }).send(client, effect("charge/1")));
 
 /** A destination that accepts the second attempt, and notes the keys of HTTP and RabbitMQ by producer. */
 function keyKeeper(): { readonly there: Destination; readonly keys: Record<string, string[]> } {

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { runDue } from "../../src/index.ts";
+import { defineConsumer } from "../../src/index.ts";
 import { again } from "../../src/relay/answer.ts";
 import { createRelay } from "../../src/relay/create-relay.ts";
+import type { Effect } from "../../src/relay/effect.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { keepLog } from "../support/log.ts";
 import { effect, until } from "./support.ts";
@@ -14,13 +15,11 @@ async function pausedAndLocked(t: TestContext) {
   const calls: string[] = [];
   const anHour = again("429", { fault: "destination", pauseMs: 3_600_000 });
   const { logger, logged } = keepLog();
-  const newRelay = () =>
-    createRelay({
-      store: place.store,
-      destinations: { there: { deliver: ({ id }) => (calls.push(id), Promise.resolve(anHour)) } },
-      logger,
-    });
-  const scheduledCall = (timeLimitMs: number) => runDue({ relays: [newRelay()], timeLimitMs });
+  const destinations = { there: ({ id }: Effect) => (calls.push(id), anHour) };
+  const newRelay = () => createRelay({ store: place.store, destinations, logger });
+  const { pool, schema } = place;
+  const scheduledCall = (timeLimitMs: number) =>
+    defineConsumer({ name: "orders", pool, schema, destinations, logger }).runDue({ timeLimitMs });
   const request = (id: string) => place.commit((client) => place.outbox.sendAll(client, [effect(id)]));
   const isAny = async (sql: string) => (await place.pool.query(sql)).rowCount! > 0;
   await request("first");

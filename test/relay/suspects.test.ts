@@ -1,4 +1,5 @@
 import { test } from "node:test";
+import { sent } from "../../src/relay/answer.ts";
 import type { Effect } from "../../src/relay/effect.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { effect, gate, openDestination, startRelay, takeEffects, until } from "./support.ts";
@@ -29,7 +30,7 @@ test("after a relay died, a destination that hangs stops neither new nor suspect
         throw new Error("It is too late.");
       },
     },
-    payments: ({ id }: Effect) => void paid.push(id),
+    payments: ({ id }: Effect) => (paid.push(id), sent()),
   });
   await until(() => hanging === 2);
   await request("new", "payments");

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox } from "../../src/index.ts";
 import { again, refused, sent, type Destination } from "../../src/relay.ts";
 import { createRelay } from "../../src/relay/create-relay.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { keepLog } from "../support/log.ts";
+import { TestRoute } from "../support/route.ts";
 import { effect, until } from "./support.ts";
 
 test("with untilDrained a relay sends bundles, waits for retries, leaves the quarantine alone, and stops", async (t) => {
   const place = await testOutbox(t);
   const { logger, logged } = keepLog();
-  await createInbox({ store: place.store, consumer: "orders" }).process(
+  await new TestRoute({ store: place.store, consumer: "orders" }).process(
     { producer: "shop", id: "1", payload: "{}" },
     (_, { outbox }) => {
       for (let i = 0; i < 20; i++) outbox.send({ destination: "there", json: i });
@@ -42,7 +42,6 @@ test("stop ends a relay that cannot be drained", async (t) => {
   await place.commit((client) => place.outbox.send(client, effect("stuck")));
   const there = () => again("away", { fault: "destination" });
   const relay = createRelay({ store: place.store, logger: keepLog().logger, destinations: { there } });
-  await assert.rejects(relay.start({ untilDrained: "yes" as never }), { code: "invalid-option" });
   const drained = relay.start({ untilDrained: true });
   await until(place.attempts, (attempts) => attempts.length > 0);
   await Promise.all([relay.stop(), drained]);

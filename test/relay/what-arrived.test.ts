@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { readStatus } from "../../src/brokers/http/read-status.ts";
 import { isTurnedAway } from "../../src/brokers/sqs/sdk-error.ts";
 import { createAdmin } from "../../src/operate/admin.ts";
-import { refused, type Again } from "../../src/relay/answer.ts";
+import { refused, sent, type Again } from "../../src/relay/answer.ts";
 import type { Effect } from "../../src/relay/effect.ts";
 import { answerOfError } from "../../src/relay/failure.ts";
 import { testOutbox } from "../outbox/support.ts";
@@ -69,10 +69,10 @@ test("the entry of a refused effect says if an earlier attempt may have arrived"
   });
 });
 
-test("a function that returns a Response with an error status has not sent its effect", async (t) => {
+test("a function that returns sent(response) with an error status has not sent its effect", async (t) => {
   const place = await testOutbox(t);
   await place.commit((client) => place.outbox.send(client, effect("mail")));
-  const there = ({ attempt }: Effect) => new Response("", { status: attempt === 1 ? 500 : 200 });
+  const there = ({ attempt }: Effect) => sent(new Response("", { status: attempt === 1 ? 500 : 200 }));
   await startRelay(t, place, { there });
   await until(place.waiting, (waiting) => waiting.length === 0);
   assert.deepEqual(await place.attempts(), ["mail: ambiguous", "mail: sent"]);

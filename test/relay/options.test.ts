@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { again, defineConsumer, sent, type Consumer } from "../../src/index.ts";
+import { inboxDestination } from "../../src/relay.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
+import { testOutbox } from "../outbox/support.ts";
+import { effect } from "./support.ts";
+
+const deliver = () => sent();
+
+test("a misspelt option of a relay, a destination, a webhook or a service throws, and names the right one", async (t) => {
+  const { pool, schema, store, commit } = await testOutbox(t);
+  const define = (more: object): Consumer =>
+    defineConsumer({ name: "orders", pool, schema, destinations: { there: deliver }, ...more } as never);
+  const destination = (more: object) => define({ destinations: { there: { deliver, ...more } } });
+  const webhook = (more: object) =>
+    define({ routes: { hook: { format: "stripe", webhook: { verify: false, ...more }, handler() {} } } });
+  const quietly = { port: false, signals: false } as const;
+  const start = async (consumer: Consumer, more = {}) =>
+    (await consumer.start({ ...quietly, ...more })).stop();
+  const misspelt: Record<string, () => unknown> = {
+    concurrency: () => destination({ concurency: 2 }),
+    perMs: () => destination({ rateLimit: { max: 1, perMS: 2_000 } }),
+    maxAttempts: () => destination({ retry: { maxAttempt: 2 } }),
+    route: () => inboxDestination({ store, consumer: "ledger", rout: "orders" } as never),
+    by: () => inboxDestination({ store, consumer: "ledger", fingerprint: { bye: "json" } } as never),
+    maxCrashes: () => createRelay({ store, destinations: { deliver }, maxCrash: 1 } as never),
+    keepFailed: () => webhook({ keepFail: true }),
+    toleranceMs: () => webhook({ verify: { scheme: "stripe", secret: "s", tolerance: 1 } }),
+    domain: () => webhook({ as4: { domian: "shop.example" } }),
+    drainMs: () => start(define({}), { drain: 1 }),
+    everyMs: () => define({}).runDue({ timeLimitMs: 1_000, every: 1 } as never),
+    producer: () => define({ outbox: { produser: "shop" } }),
+    tenant: () => commit((tx) => define({}).outbox.cancel(tx, { ...effect("a"), tennant: "t" } as never)),
+  };
+  for (const [name, call] of Object.entries(misspelt))
+    await assert.rejects(
+      async () => call(),
+      { code: "invalid-option", message: new RegExp(`Did you mean ${name}\\?`) },
+      name,
+    );
+});
+
+test("a destination that via makes may have fields of its own, but no wrong values", async (t) => {
+  const { pool, schema } = await testOutbox(t);
+  const runWith = (more: object) => {
+    const there = { via: () => ({ deliver: async () => sent(), ...more }) };
+    return defineConsumer({ name: "orders", pool, schema, destinations: { there } }).runDue({
+      timeLimitMs: 60_000,
+    });
+  };
+  assert.deepEqual((await runWith({ client: {} })).effects, { sent: 0, failed: 0 });
+  await assert.rejects(runWith({ concurrency: 0 }), {
+    code: "invalid-option",
+    message: /concurrency must be/,
+  });
+});
+
+test("an effect and an answer may have other fields, and each name is warned of once", async (t) => {
+  const { outbox, commit, waiting } = await testOutbox(t);
+  const warn = t.mock.method(process, "emitWarning", () => undefined);
+  for (const id of ["a", "b"]) {
+    await commit((tx) => outbox.send(tx, { ...effect(id), delay: 5, note: undefined } as never));
+    assert.equal(again("busy", { afterMs: 5, requestId: id } as never).afterMs, 5);
+  }
+  assert.deepEqual(await waiting(), ["a", "b"]);
+  assert.deepEqual(
+    warn.mock.calls.map((call) => call.arguments[0]),
+    [
+      "There is no option send: delay. It is ignored. Did you mean delayMs?",
+      "There is no option again: requestId. It is ignored.",
+    ],
+  );
+});
