@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { httpReceiver } from "../../src/http.ts";
 import { formats, PermanentError } from "../../src/index.ts";
-import { httpCase, record } from "./support.ts";
+import { httpCase, record, testReceiver } from "./support.ts";
 
 const list = formats.custom(({ body }) =>
   (JSON.parse(Buffer.from(body!).toString()) as { id?: string }[]).map((event) => ({
@@ -22,7 +21,7 @@ test("each event of a list is applied once, also if another list repeats it", as
 });
 
 test("settledStatus answers all that is settled, and nothing else", async (t) => {
-  const { send, inbox } = await httpCase(t, {
+  const { send, inboxWith } = await httpCase(t, {
     identity: list,
     verify: false,
     settledStatus: 200,
@@ -37,11 +36,9 @@ test("settledStatus answers all that is settled, and nothing else", async (t) =>
     statuses.push((await send(events(ids))).status);
   assert.deepEqual(statuses, [200, 200, 200, 200, 200, 200, 200, 201, 500, 503]);
   for (const body of ["not JSON", '[{"id":"a","other":1}]']) assert.equal((await send({ body })).status, 200);
-  const options = { inbox, handler: record, identity: list };
-  assert.throws(() => httpReceiver({ ...options, settledStatus: 400 }), /settledStatus/);
   assert.throws(
     () =>
-      httpReceiver({ ...options, identity: "idempotency-key", principal: () => ({}), settledStatus: 200 }),
+      testReceiver({ inboxWith }, { identity: "idempotency-key", principal: () => ({}), settledStatus: 200 }),
     /settledStatus is for webhooks/,
   );
 });

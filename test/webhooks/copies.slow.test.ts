@@ -200,8 +200,8 @@ test("an error is logged if such a webhook cannot be stored later", async (t) =>
     .route("hook" as never)
     .acceptInTransaction(other, { producer: "stripe", id: "evt_1", json: { id: "evt_1" } });
   await status();
-  const { inbox } = (await openPartsOf(consumer)).routes.get("hook")!;
-  t.mock.method(inbox, "accept", () => Promise.reject(new Error("The schema is gone.")));
+  const { engine } = (await openPartsOf(consumer)).routes.get("hook")!;
+  t.mock.method(engine, "accept", () => Promise.reject(new Error("The schema is gone.")));
   await until(() =>
     logged.some((line) => /"evt_1" could not be stored: .*The schema is gone/.test(line)),
   ).finally(() => other.release(true));

@@ -5,11 +5,11 @@ import test from "node:test";
 import express from "express";
 import fastify from "fastify";
 import { Hono } from "hono";
-import { httpReceiver, toFastifyPlugin, toNodeListener, type HttpReceiver } from "../../src/http.ts";
+import { toFastifyPlugin, toNodeListener, type HttpReceiver } from "../../src/http.ts";
 import { sampleJson } from "../message/samples.ts";
 import { testInbox, type TestInbox } from "../inbox/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
-import { record, send } from "./support.ts";
+import { send, testReceiver } from "./support.ts";
 
 const sample = sampleJson<{
   secret: string;
@@ -23,7 +23,7 @@ async function shop(t: Scope): Promise<TestInbox & { receiver: HttpReceiver }> {
   const verify = { scheme: "shopify", secret: sample.secret } as const;
   return {
     ...inbox,
-    receiver: httpReceiver({ inbox: inbox.inbox, identity: "shopify", verify, handler: record }),
+    receiver: testReceiver(inbox, { identity: "shopify", verify }),
   };
 }
 

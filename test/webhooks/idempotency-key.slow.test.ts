@@ -2,19 +2,19 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { Readable } from "node:stream";
 import test from "node:test";
-import { idempotent, offsets, sql, versions } from "../../src/index.ts";
-import { httpReceiver, toNodeListener, type HttpReceiverOptions } from "../../src/http.ts";
+import { idempotent, offsets, sql, versions, type Webhook } from "../../src/index.ts";
+import { toNodeListener, type RequestHandler } from "../../src/http.ts";
 import { storedResponse } from "../../src/webhooks/answer/stored-response.ts";
 import { gate, testInbox } from "../inbox/support.ts";
 import type { Scope } from "../support/cleanup.ts";
-import { httpCase, listen, problemIn, record, send as sendTo, type Sent } from "./support.ts";
+import { httpCase, listen, problemIn, record, send as sendTo, testReceiver, type Sent } from "./support.ts";
 
-const principal: HttpReceiverOptions["principal"] = ({ headers }) => {
+const principal: Webhook["principal"] = ({ headers }) => {
   const who = headers.get("authorization")?.replace("Bearer ", "");
   return who === undefined ? undefined : { tenant: "t", producer: who };
 };
 
-const pay: HttpReceiverOptions["handler"] = async (message, context) => {
+const pay: RequestHandler = async (message, context) => {
   await record(message, context);
   const { amount } = message.json() as { amount: number };
   if (amount < 0) return Response.json({ error: "negative" }, { status: 400 });
@@ -59,14 +59,14 @@ test("the first request is answered by the handler, every copy of it with the ve
   assert.doesNotMatch(JSON.stringify(rows), /secret/);
 });
 
-test("an inbox that does not recognize a repeated request is refused", async (t) => {
+test("a route that does not recognize a repeated request is refused", async (t) => {
   const { inboxWith } = await testInbox(t);
   const entity = () => "a";
   for (const protect of [idempotent(), offsets(), versions({ entity, version: () => 1 })])
     assert.throws(
       () =>
-        httpReceiver({ inbox: inboxWith({ protect }), identity: "idempotency-key", principal, handler: pay }),
-      { code: "invalid-option", message: /Use an inbox with protect: ids\(\)/ },
+        testReceiver({ inboxWith }, { identity: "idempotency-key", principal, handler: pay }, { protect }),
+      { code: "invalid-option", message: /protect: ids\(\)/ },
     );
 });
 
@@ -126,15 +126,14 @@ test("a key with another body or another target is 422, and nothing of it is don
 test("while the first runs, its copy is 409 and another body 422, in this process and in another (HSH-05)", async (t) => {
   const inside = gate();
   const go = gate();
-  const slow: HttpReceiverOptions["handler"] = async (message, context) => {
+  const slow: RequestHandler = async (message, context) => {
     inside.open();
     await go.opened;
     return pay(message, context);
   };
   const here = await keyed(t, slow);
   // Another process has its own inbox and receiver; nothing but the database is shared.
-  const elsewhere = httpReceiver({
-    inbox: here.inboxWith({}),
+  const elsewhere = testReceiver(here, {
     identity: "idempotency-key",
     principal,
     handler: pay,

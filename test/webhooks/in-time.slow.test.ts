@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
-import { httpReceiver, type HttpReceiver, type RequestHandler } from "../../src/http.ts";
+import type { HttpReceiver, RequestHandler } from "../../src/http.ts";
 import { createAdmin, formats, postgres } from "../../src/index.ts";
 import { testInbox } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { gate, until } from "../support/wait.ts";
-import { record } from "./support.ts";
+import { record, testReceiver } from "./support.ts";
 
 const github = { identity: "github", verify: false, storeAfterMs: 100 } as const;
 
@@ -41,10 +41,10 @@ function holding(...held: string[]) {
 const once = (...ids: string[]) => Object.fromEntries(ids.map((id) => [id, 1]));
 
 test("webhooks that wait for their key are stored, and applied in order", async (t) => {
-  const { inbox, effects } = await testInbox(t);
+  const { inboxWith, effects } = await testInbox(t);
   const { handler, seen, open } = holding("a");
   // Long enough for a message with a free key to begin on a busy machine.
-  const receiver = httpReceiver({ ...github, storeAfterMs: 2_000, inbox, handler });
+  const receiver = testReceiver({ inboxWith }, { ...github, storeAfterMs: 2_000, handler });
   await using _work = receiver.work();
   const first = post(receiver, "a");
   await until(() => seen.length === 1);
@@ -63,17 +63,13 @@ test("webhooks that wait for their key are stored, and applied in order", async 
 });
 
 test("a webhook that waits for the key of another process is stored", async (t) => {
-  const { inbox, inboxWith, effects, url, schema } = await testInbox(t);
+  const { inboxWith, effects, url, schema } = await testInbox(t);
   const pool = new pg.Pool({ connectionString: url, options: `-c search_path=${schema}` });
   onTestEnd(t, () => pool.end());
   const { handler, seen, open } = holding("a");
-  const other = httpReceiver({
-    identity: "stripe",
-    verify: false,
-    inbox: inboxWith({ store: postgres(pool, { schema }) }),
-    handler,
-  });
-  const receiver = httpReceiver({ identity: "stripe", source: "stripe", verify: false, inbox, handler });
+  const stripe = { identity: "stripe", verify: false, handler } as const;
+  const other = testReceiver({ inboxWith }, stripe, { store: postgres(pool, { schema }) });
+  const receiver = testReceiver({ inboxWith }, stripe);
   await using _work = receiver.work();
   const first = post(other, "a");
   await until(() => seen.length === 1);
@@ -83,28 +79,31 @@ test("a webhook that waits for the key of another process is stored", async (t) 
   await until(async () => (await effects())["b"] === 1);
 });
 
-test("a webhook whose sender sends again is not stored under the default source", async (t) => {
-  const { inbox, effects } = await testInbox(t);
+test("a webhook in the format of a sender that sends again is stored too", async (t) => {
+  const { inboxWith, effects } = await testInbox(t);
   const { handler, seen, open } = holding("a");
-  const receiver = httpReceiver({
-    identity: formats.shopify({ keyPath: "/repository/id" }),
-    verify: false,
-    inbox,
-    handler,
-  });
+  const receiver = testReceiver(
+    { inboxWith },
+    {
+      identity: formats.shopify({ keyPath: "/repository/id" }),
+      verify: false,
+      handler,
+    },
+  );
   await using _work = receiver.work();
   const first = post(receiver, "a");
   await until(() => seen.length === 1);
-  const second = post(receiver, "b");
-  await sleep(2_000);
+  const status = await post(receiver, "b");
   open();
-  assert.deepEqual([await first, await second, await effects()], [204, 204, once("a", "b")]);
+  assert.deepEqual([await first, status], [204, 202]);
+  await until(async () => (await effects())["b"] === 1);
+  assert.deepEqual(await effects(), once("a", "b"));
 });
 
 test("a webhook that waits at a stop is stored, and the next process applies it", async (t) => {
-  const { inbox, inboxWith, effects, store } = await testInbox(t);
+  const { inboxWith, effects, store } = await testInbox(t);
   const { handler, seen, open } = holding("a");
-  const receiver = httpReceiver({ ...github, storeAfterMs: 2_000, inbox, handler });
+  const receiver = testReceiver({ inboxWith }, { ...github, storeAfterMs: 2_000, handler });
   const work = receiver.work();
   const first = post(receiver, "a");
   await until(() => seen.length === 1);
@@ -114,13 +113,13 @@ test("a webhook that waits at a stop is stored, and the next process applies it"
   open();
   await first;
   assert.deepEqual([await effects(), await createAdmin({ store }).countWaiting()], [once("a"), 1]);
-  await httpReceiver({ ...github, inbox: inboxWith({}), handler }).work({ once: true }).finished;
+  await testReceiver({ inboxWith }, { ...github, handler }).work({ once: true }).finished;
   assert.deepEqual(await effects(), once("a", "b"));
 });
 
 test("webhooks that wait for a connection are stored", async (t) => {
-  const { inbox, effects, pool } = await testInbox(t, {}, { max: 2 });
-  const receiver = httpReceiver({ ...github, inbox, handler: record });
+  const { inboxWith, effects, pool } = await testInbox(t, {}, { max: 2 });
+  const receiver = testReceiver({ inboxWith }, { ...github, handler: record });
   await receiver.work().stop();
   const taken = [await pool.connect(), await pool.connect()];
   const answers = Promise.all([1, 2, 3].map((n) => post(receiver, `${n}`, n)));
@@ -132,7 +131,7 @@ test("webhooks that wait for a connection are stored", async (t) => {
 });
 
 test("the rest of a list that waits for a lane is stored", async (t) => {
-  const { inbox, effects } = await testInbox(t, { lanes: 1 });
+  const { inboxWith, effects } = await testInbox(t, { lanes: 1 });
   const identity = formats.custom(() =>
     ["a", "b", "c"].map((id) => ({ producer: "mailer", id, payload: id })),
   );
@@ -140,49 +139,48 @@ test("the rest of a list that waits for a lane is stored", async (t) => {
     await sleep(300);
     await record(message, context);
   };
-  const receiver = httpReceiver({ ...github, identity, inbox, handler });
+  const receiver = testReceiver({ inboxWith }, { ...github, identity, handler });
   await using _work = receiver.work();
   assert.equal(await post(receiver, "list"), 202);
   await until(async () => Object.keys(await effects()).length === 3);
   assert.deepEqual(await effects(), once("a", "b", "c"));
 });
 
-test("a webhook that waits does not reach the handler of another inbox", async (t) => {
-  const { inbox, inboxWith, effects } = await testInbox(t);
+test("a webhook that waits does not reach the handler of another route", async (t) => {
+  const { inboxWith, effects } = await testInbox(t);
   const [ours, theirs] = [holding("a"), holding()];
   const options = { ...github, storeAfterMs: 2_000 };
-  const receiver = httpReceiver({ ...options, inbox, handler: ours.handler });
-  const other = httpReceiver({ ...options, inbox: inboxWith({}), handler: theirs.handler });
+  const receiver = testReceiver({ inboxWith }, { ...options, handler: ours.handler });
+  const other = testReceiver({ inboxWith }, { ...options, handler: theirs.handler }, { route: "other" });
   await using _theirs = other.work();
   await using _ours = receiver.work();
   const first = post(receiver, "a");
   await until(() => ours.seen.length === 1);
-  const second = post(receiver, "b");
-  await sleep(2_500);
+  const second = await post(receiver, "b");
   assert.equal(await post(other, "c", 2), 204);
   ours.open();
-  assert.deepEqual([await first, await second], [204, 204]);
+  assert.deepEqual([await first, second], [204, 202]);
   await until(async () => Object.keys(await effects()).length === 3);
   assert.deepEqual([ours.seen, theirs.seen], [["a", "b"], ["c"]]);
 });
 
 test("without a worker, a list of stored messages waits for one attempt to catch up", async (t) => {
-  const { inbox } = await testInbox(t);
+  const { inboxWith } = await testInbox(t);
   const messages = ["a", "b", "c"].map((id) => ({ producer: "mailer", id, payload: id }));
   const identity = formats.custom(() => messages);
   const handler = (): never => assert.fail("not now");
-  const receiver = httpReceiver({ identity, verify: false, keepFailed: true, inbox, handler });
+  const receiver = testReceiver({ inboxWith }, { identity, verify: false, keepFailed: true, handler });
   assert.equal(await post(receiver, "list"), 503);
-  const work = t.mock.method(inbox, "work");
+  const work = t.mock.method(receiver.route.engine, "work");
   assert.equal(await post(receiver, "list"), 202);
   assert.equal(work.mock.callCount(), 1);
 });
 
 for (const end of ["has drained the queue", "could not start"]) {
   test(`a webhook is not stored after the program's only worker ${end}`, async (t) => {
-    const { inbox, effects, pool, logged } = await testInbox(t);
+    const { inboxWith, effects, pool, logged } = await testInbox(t);
     const { handler, seen, open } = holding("a");
-    const receiver = httpReceiver({ ...github, inbox, handler });
+    const receiver = testReceiver({ inboxWith }, { ...github, handler });
     if (end === "has drained the queue") await receiver.work({ untilDrained: true }).finished;
     else {
       const away = t.mock.method(pool, "connect", () => Promise.reject(new Error("away")));

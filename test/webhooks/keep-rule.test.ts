@@ -2,13 +2,12 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { keepRule, type Happened, type Trouble } from "../../src/webhooks/keep/keep-rule.ts";
 
-const none = { keepFailed: false, keepsCopy: false, keepsAll: true, storeAfterMs: undefined };
+const none = { keepFailed: false, keepsCopy: false, storeAfterMs: undefined };
 const routes = {
   "a sender that repeats": { ...none, keepsCopy: true, storeAfterMs: 3_000 },
   keepFailed: { ...none, keepFailed: true, storeAfterMs: 3_000 },
   "keepFailed: false": { ...none, storeAfterMs: 3_000 },
   "no sender": none,
-  "httpReceiver with keepFailed": { ...none, keepFailed: true, keepsAll: false, storeAfterMs: 3_000 },
 };
 const hosts = {
   service: { isServed: true, isWorking: true },
@@ -41,11 +40,6 @@ const rows: Row[] = [
   ["keepFailed: false", [...all, "unreadable"], ["nothing, error"]],
   ["no sender", ["late"], ["nothing, none yet"]],
   ["no sender", [...all, "unreadable"], ["nothing, error"]],
-  ["httpReceiver with keepFailed", ["late"], late],
-  ["httpReceiver with keepFailed", own, ["stored, accepted", "stored, error", "stored, error"]],
-  ["httpReceiver with keepFailed", ["outside"], [holds, "stored, error", "stored, error"]],
-  ["httpReceiver with keepFailed", ["hindered", "paused", "broken"], [holds, holdsWithError, holdsWithError]],
-  ["httpReceiver with keepFailed", ["unreadable"], ["nothing, error"]],
 ];
 
 for (const [route, troubles, expected, more = {}] of rows)

@@ -14,7 +14,7 @@ async function store(ids: string[], errorOf: (id: string, call: number) => unkno
     const errors = webhooks.map(({ id }) => errorOf(id, calls.length));
     return Promise.resolve(errors.map((error) => (error ? { settle: "retry", error } : { settle: "ack" })));
   }
-  const outcomes = await storeWebhooks({ accept } as never, ids.map((id) => ({ id })) as never, "hooks");
+  const outcomes = await storeWebhooks({ accept } as never, ids.map((id) => ({ id })) as never);
   return { calls, settled: outcomes.map(({ settle }) => settle) };
 }
 

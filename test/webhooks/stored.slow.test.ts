@@ -1,19 +1,25 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { httpReceiver, type HttpReceiver, type RequestHandler } from "../../src/http.ts";
-import { createAdmin, createInbox, formats, PermanentError, postgres, runDue } from "../../src/index.ts";
-import { declared } from "../../src/options/rules.ts";
+import type { HttpReceiver, RequestHandler } from "../../src/http.ts";
+import {
+  createAdmin,
+  defineConsumer,
+  formats,
+  PermanentError,
+  postgres,
+  type MessageHandler,
+} from "../../src/index.ts";
 import { listFailing } from "../../src/store/stuck/failing.ts";
-import { testInbox } from "../inbox/support.ts";
+import { testInbox, type TestInboxOptions } from "../inbox/support.ts";
 import { tenantDatabase } from "../inbox/many-schemas/support.ts";
 import { keepLog } from "../support/log.ts";
+import { TestRoute } from "../support/route.ts";
 import { until } from "../support/wait.ts";
-import { record } from "./support.ts";
+import { record, testReceiver } from "./support.ts";
 
 const stripe = {
   identity: "stripe",
   verify: false,
-  source: "our stripe",
   keepFailed: true,
   // A busy machine must not turn a 204 into a 202.
   storeAfterMs: 600_000,
@@ -34,14 +40,16 @@ const billing: RequestHandler = async (message, context) => {
 
 for (const order of ["park-key", "block"] as const) {
   test(`with ${order}, a stored webhook outlasts its attempts, is seen, and lets its cause pass`, async (t) => {
-    const { inbox, store, effects, quarantined } = await testInbox(t, { order });
+    const { inboxWith, store, effects, quarantined } = await testInbox(t, { order });
     const admin = createAdmin({ store });
-    const receiver = httpReceiver({
-      ...stripe,
-      ...{ [declared]: order === "block" },
-      inbox,
-      handler: billing,
-    });
+    const receiver = testReceiver(
+      { inboxWith },
+      {
+        ...stripe,
+
+        handler: billing,
+      },
+    );
     await post(receiver, "paid");
     await receiver.work({ untilDrained: true }).finished;
     const failing = await listFailing(store);
@@ -68,9 +76,9 @@ test("with keepFailed, later webhooks wait while a failed one has attempts left,
   };
   await inboxWith({}).work(() => undefined, { untilDrained: true }).finished;
   await admin.pause(inbox.consumer, decision);
-  for (const id of ["paid", "created"]) await post(httpReceiver({ ...stripe, inbox, handler }), id);
+  for (const id of ["paid", "created"]) await post(testReceiver({ inboxWith }, { ...stripe, handler }), id);
   await admin.resume(inbox.consumer, decision);
-  await using _work = httpReceiver({ ...stripe, inbox: inboxWith({}), handler }).work();
+  await using _work = testReceiver({ inboxWith }, { ...stripe, handler }).work();
   await until(async () => (await effects())["created"] === 1);
   assert.equal(tried.indexOf("created"), 5);
   await pool.query(
@@ -81,11 +89,11 @@ test("with keepFailed, later webhooks wait while a failed one has attempts left,
 });
 
 test("with keepFailed, a stored webhook that its handler refuses for good holds up nothing", async (t) => {
-  const { inbox, quarantined } = await testInbox(t);
+  const { inboxWith, quarantined } = await testInbox(t);
   const errors = [new Error("not yet"), new PermanentError("never")];
   const handler: RequestHandler = (message, context) =>
     message.id === "bad" ? Promise.reject(errors.shift()!) : record(message, context);
-  const receiver = httpReceiver({ ...stripe, inbox, handler });
+  const receiver = testReceiver({ inboxWith }, { ...stripe, handler });
   await post(receiver, "bad");
   await receiver.work({ untilDrained: true }).finished;
   assert.equal((await quarantined()).length, 1);
@@ -93,26 +101,35 @@ test("with keepFailed, a stored webhook that its handler refuses for good holds 
 });
 
 test("webhooks that were stored during a pause do not block their cause under runDue", async (t) => {
-  const { inbox, inboxWith, store, effects } = await testInbox(t);
+  const { inbox, inboxWith, store, pool, schema, effects } = await testInbox(t);
   const admin = createAdmin({ store });
   await inboxWith({}).work(() => undefined, { untilDrained: true }).finished;
   await admin.pause(inbox.consumer, decision);
-  const receiver = httpReceiver({ ...stripe, inbox, handler: billing });
+  const receiver = testReceiver({ inboxWith }, { ...stripe, handler: billing });
   for (const id of ["paid", "created"]) await post(receiver, id);
   await admin.resume(inbox.consumer, decision);
-  const other = httpReceiver({ ...stripe, inbox: inboxWith({}), handler: billing });
+  const { identity: format, ...webhook } = stripe;
+  const routes = { events: { format, webhook, handler: billing as MessageHandler } };
+  await using other = defineConsumer({
+    name: "accounting",
+    pool,
+    schema,
+    retry: { delayMs: 10 },
+    logger: keepLog().logger,
+    routes,
+  });
   await until(async () => {
-    await runDue({ receivers: [other], timeLimitMs: 30_000 });
+    await other.runDue({ timeLimitMs: 30_000 });
     return (await effects())["paid"] === 1;
   });
   assert.deepEqual(await effects(), { created: 1, paid: 1 });
 });
 
 test("after three days it goes to quarantine, holds up nothing, and returns there soon after a retry", async (t) => {
-  const { inbox, store, pool, quarantined } = await testInbox(t);
+  const { inbox, inboxWith, store, pool, quarantined } = await testInbox(t);
   const handler: RequestHandler = (message, context) =>
     message.id === "bad" ? Promise.reject(new Error("never")) : record(message, context);
-  const receiver = httpReceiver({ ...stripe, inbox, handler });
+  const receiver = testReceiver({ inboxWith }, { ...stripe, handler });
   await post(receiver, "bad");
   await receiver.work({ untilDrained: true }).finished;
   await pool.query("update attempt set at = at - interval '3 days'");
@@ -129,8 +146,8 @@ test("after three days it goes to quarantine, holds up nothing, and returns ther
 });
 
 test("a stated limit of attempts holds for a stored webhook too", async (t) => {
-  const { inbox, quarantined, effects } = await testInbox(t, { retry: { delayMs: 10, maxAttempts: 3 } });
-  const receiver = httpReceiver({ ...stripe, inbox, handler: billing });
+  const { inboxWith, quarantined, effects } = await testInbox(t, { retry: { delayMs: 10, maxAttempts: 3 } });
+  const receiver = testReceiver({ inboxWith }, { ...stripe, handler: billing });
   await post(receiver, "paid");
   await receiver.work({ untilDrained: true }).finished;
   assert.equal((await quarantined())[0]?.attempts, 3);
@@ -140,7 +157,7 @@ test("a stated limit of attempts holds for a stored webhook too", async (t) => {
 });
 
 test("webhooks as 0.4.0 stored them, with or without their request, do not block their cause", async (t) => {
-  const { inbox, effects } = await testInbox(t);
+  const { inbox, inboxWith, effects } = await testInbox(t);
   const stored = (id: string, headers = {}) => ({
     producer: "stripe",
     id,
@@ -153,19 +170,22 @@ test("webhooks as 0.4.0 stored them, with or without their request, do not block
     stored("sent"),
     stored("created"),
   ];
-  await inbox.accept(all, { source: stripe.source });
-  await using _work = httpReceiver({ ...stripe, inbox, handler: billing }).work();
+  await inbox.accept(all);
+  await using _work = testReceiver({ inboxWith }, { ...stripe, handler: billing }).work();
   await until(async () => Object.keys(await effects()).length === 3);
 });
 
 test("a webhook that a handler passes to another consumer keeps its order there", async (t) => {
-  const { inbox, inboxWith, effects, quarantined } = await testInbox(t);
+  const { inboxWith, effects, quarantined } = await testInbox(t);
   const other = inboxWith({ consumer: "other" });
-  const receiver = httpReceiver({
-    ...stripe,
-    inbox,
-    handler: async (message) => void (await other.accept(message)),
-  });
+  const receiver = testReceiver(
+    { inboxWith },
+    {
+      ...stripe,
+
+      handler: async (message) => void (await other.accept(message)),
+    },
+  );
   for (const id of ["paid", "created"]) assert.equal(await post(receiver, id), 204);
   const request = new Request("http://localhost/");
   await other.work((message, context) => billing(message, { ...context, request }), {
@@ -175,12 +195,12 @@ test("a webhook that a handler passes to another consumer keeps its order there"
 });
 
 test("a webhook from quarantine has its request, and a header that was dropped throws", async (t) => {
-  const { inbox, store, pool } = await testInbox(t);
+  const { inbox, inboxWith, store, pool } = await testInbox(t);
   const requests: Request[] = [];
   const handler: RequestHandler = (_, { request }) => {
     if (requests.push(request) === 1) throw new PermanentError("not now");
   };
-  const receiver = httpReceiver({ ...stripe, inbox, handler, secretHeaders: ["X-Token"] });
+  const receiver = testReceiver({ inboxWith }, { ...stripe, handler, secretHeaders: ["X-Token"] });
   await post(receiver, "paid", { authorization: "s3cret", "x-token": "s3cret", "x-shop": "7" });
   assert.doesNotMatch(JSON.stringify((await pool.query("select headers from waiting")).rows), /s3cret/);
   await createAdmin({ store }).decideMany(
@@ -197,24 +217,22 @@ test("a webhook from quarantine has its request, and a header that was dropped t
   for (const name of ["Authorization", "x-token"]) assert.throws(() => headers.get(name), /is not stored/);
 });
 
-test("declared receivers compare neither handlers nor paths, and own their former names", async (t) => {
-  const { inbox, pool, effects, logged } = await testInbox(t);
+test("a route takes the webhooks that are stored under its former names", async (t) => {
+  const { inboxWith, pool, effects } = await testInbox(t);
   // The same module may be loaded twice, with two functions.
   const make = () =>
-    httpReceiver({
-      ...stripe,
-      [declared]: true,
-      inbox,
-      handler: (...given) => billing(...given),
-    } as Parameters<typeof httpReceiver>[0]);
+    testReceiver(
+      { inboxWith },
+      { ...stripe, handler: (...given) => billing(...given) },
+      { formerNames: ["first", "former"] },
+    );
   const former = ["paid", "created"].map((id) => ({ producer: "stripe", id, key: "in_1", payload: "{}" }));
-  await inbox.accept(former, { source: "former" });
+  await inboxWith({ route: "former" }).accept(former);
   const receiver = make();
-  await using _work = receiver.work({ sources: ["former"] });
-  await using _second = make().work({ sources: ["former"] });
+  await using _work = receiver.work();
+  await using _second = make().work();
   await until(async () => Object.keys(await effects()).length === 2);
   assert.equal(await post(receiver, "sent"), 204);
-  assert.doesNotMatch(logged.join(), /own source/);
   assert.equal((await pool.query("select from waiting")).rowCount, 0);
 });
 
@@ -231,7 +249,7 @@ test("a list of more than 1,000 events with numeric ids is taken whole", async (
   const admin = createAdmin({ store });
   await inboxWith({}).work(() => undefined, { untilDrained: true }).finished;
   await admin.pause(inbox.consumer, decision);
-  const receiver = httpReceiver({ ...stripe, identity, inbox, handler: record });
+  const receiver = testReceiver({ inboxWith }, { ...stripe, identity, handler: record });
   await using _work = receiver.work();
   const body = JSON.stringify(Array.from({ length: 4_000 }, (_, i) => i));
   assert.equal((await receiver(new Request("http://localhost/", { method: "POST", body }))).status, 202);
@@ -242,15 +260,17 @@ test("with many schemas, a stored webhook does not block its cause either", asyn
   const { pool } = await tenantDatabase(t, ["a"]);
   await pool.query("create table tenant_a.applied (message_id text)");
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
-  const inbox = createInbox({ store, consumer: "billing", retry: { delayMs: 10 }, logger: keepLog().logger });
-  const receiver = httpReceiver({ ...stripe, inbox, principal: () => ({ tenant: "a" }), handler: billing });
+  const inboxWith = (more: TestInboxOptions) =>
+    new TestRoute({ store, consumer: "billing", retry: { delayMs: 10 }, logger: keepLog().logger, ...more });
+  const inbox = inboxWith({});
+  const receiver = testReceiver(
+    { inboxWith },
+    { ...stripe, principal: () => ({ tenant: "a" }), handler: billing },
+  );
   const count = async (rows: string): Promise<number | null> =>
     (await pool.query(`select from tenant_a.${rows}`)).rowCount;
   // As 0.4.0 stored it behind another message: without its request.
-  await inbox.accept(
-    { tenant: "a", producer: "stripe", id: "sent", key: "in_1", payload: "{}" },
-    { source: stripe.source },
-  );
+  await inbox.accept({ tenant: "a", producer: "stripe", id: "sent", key: "in_1", payload: "{}" });
   await using _work = receiver.work();
   assert.equal(await post(receiver, "paid"), 202);
   await until(async () => (await count("waiting where last_code = 'webhook-failing'")) === 2);

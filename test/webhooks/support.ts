@@ -5,9 +5,11 @@ import type { Webhook } from "../../src/index.ts";
 import type { HttpReceiver, RequestHandler } from "../../src/http.ts";
 import { toNodeListener } from "../../src/http.ts";
 import type { Handler } from "../../src/inbox/handler.ts";
+import type { OpenRoute } from "../../src/consumer/open-route.ts";
+import type { Work, WorkOptions } from "../../src/inbox/run/work.ts";
 import type { ReceiverOptions } from "../../src/webhooks/http-options.ts";
 import { tuning } from "../../src/util/tuning.ts";
-import { testInbox, type TestInbox } from "../inbox/support.ts";
+import { testInbox, type TestInbox, type TestInboxOptions } from "../inbox/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 
 export interface Answered {
@@ -17,7 +19,7 @@ export interface Answered {
 }
 
 export interface HttpCase extends TestInbox {
-  readonly receiver: HttpReceiver;
+  readonly receiver: TestReceiver;
   readonly port: number;
   readonly send: (request: Sent) => Promise<Answered>;
 }
@@ -42,11 +44,34 @@ export interface CaseOptions extends Webhook {
   readonly now?: () => number;
 }
 
+/** A route's receiver, with the route and the function that starts its worker. */
+export interface TestReceiver extends HttpReceiver {
+  readonly route: OpenRoute;
+  work(options?: WorkOptions): Work;
+}
+
+/** The receiver of a route with a webhook, as one process has it. `more`: other options of the route or its consumer. */
+export function testReceiver(
+  { inboxWith }: Pick<TestInbox, "inboxWith">,
+  options: CaseOptions,
+  more: TestInboxOptions = {},
+): TestReceiver {
+  const { handler = record } = options;
+  return receiverOf(inboxWith({ ...routeOptionsOf(options), ...more }).open(handler as Handler));
+}
+
+function routeOptionsOf({ now = Date.now, identity: format, handler: _, ...webhook }: CaseOptions) {
+  return { format, webhook: { ...webhook, ...{ [tuning]: { now } } } };
+}
+
+const receiverOf = (route: OpenRoute): TestReceiver =>
+  Object.assign(route.receiver(), { route, work: route.work.bind(route) });
+
 /** A route with a webhook on its own server. */
 export async function httpCase(t: Scope, options: CaseOptions): Promise<HttpCase> {
-  const { now = Date.now, identity: format, handler = record, ...webhook } = options;
-  const test = await testInbox(t, { format, webhook: { ...webhook, ...{ [tuning]: { now } } } });
-  const receiver = test.inbox.open(handler as Handler).receiver();
+  const { handler = record } = options;
+  const test = await testInbox(t, routeOptionsOf(options));
+  const receiver = receiverOf(test.inbox.open(handler as Handler));
   const port = await listen(t, createServer(toNodeListener(receiver)));
   return { ...test, receiver, port, send: (sent) => send(port, sent) };
 }

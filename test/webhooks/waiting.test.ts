@@ -1,13 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { RequestHandler } from "../../src/webhooks/http-options.ts";
-import { httpReceiver } from "../../src/webhooks/receiver.ts";
-import { createAdmin, PermanentError, postgres } from "../../src/index.ts";
+import { createAdmin, PermanentError } from "../../src/index.ts";
 import { testInbox } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
-import { keepLog } from "../support/log.ts";
 import { until } from "../support/wait.ts";
-import { httpCase, record } from "./support.ts";
+import { httpCase, record, testReceiver } from "./support.ts";
 
 const github = { identity: "github", verify: false } as const;
 const push = {
@@ -39,7 +37,7 @@ test("without a worker it is kept too, GitHub sees the failure, and a redelivery
   const { send, effects, store, logged } = await httpCase(t, { ...github, handler: failing(1) });
   assert.equal((await send(push)).status, 500);
   assert.equal(await createAdmin({ store }).countWaiting(), 1);
-  assert.match(logged.join(), /receiver\.work\(\)/);
+  assert.match(logged.join(), /waits for the consumer's start or runDue/);
   await until(async () => (await send(push)).status === 204);
   assert.deepEqual(await effects(), { d1: 1 });
 });
@@ -56,28 +54,30 @@ test("a retry never sees an invented URL", async (t) => {
     path: "/first?a=1",
     headers: { ...push.headers, "inbox-request": "POST http://localhost/other" },
   });
-  await inbox.accept({ producer: "github", id: "without a URL", payload: "{}" }, { source: "http:github" });
+  await inbox.accept({ producer: "github", id: "without a URL", payload: "{}" });
   await receiver.work({ untilDrained: true }).finished;
   assert.deepEqual(seen, ["http://localhost/first?a=1", "http://localhost/first?a=1"]);
   assert.deepEqual([await effects(), (await quarantined()).length], [{ d1: 1 }, 1]);
 });
 
-test("webhooks that an operator retries go to the handler of their own receiver", async (t) => {
-  const { inbox, store } = await testInbox(t);
+test("webhooks that an operator retries go to the handler of their own route", async (t) => {
+  const place = await testInbox(t);
+  const { inbox, store } = place;
   const handled: string[] = [];
   let broken = true;
-  const sources = ["payments", "refunds"];
-  const receivers = sources.map((source) =>
-    httpReceiver({
-      inbox,
-      source,
-      identity: "stripe",
-      verify: false,
-      handler({ id }) {
-        if (broken) throw new PermanentError("no invoice");
-        handled.push(`${source} ${id}`);
+  const receivers = ["payments", "refunds"].map((route) =>
+    testReceiver(
+      place,
+      {
+        identity: "stripe",
+        verify: false,
+        handler({ id }) {
+          if (broken) throw new PermanentError("no invoice");
+          handled.push(`${route} ${id}`);
+        },
       },
-    }),
+      { route },
+    ),
   );
   for (const [i, receiver] of receivers.entries()) {
     const request = new Request("http://localhost/", { method: "POST", body: `{"id":"evt_${i}"}` });
@@ -91,33 +91,4 @@ test("webhooks that an operator retries go to the handler of their own receiver"
   );
   for (const receiver of receivers) await receiver.work({ untilDrained: true }).finished;
   assert.deepEqual(handled, ["payments evt_0", "refunds evt_1"]);
-});
-
-test("two handlers under one name get no worker", async (t) => {
-  const { inbox, receiver } = await httpCase(t, github);
-  httpReceiver({ ...github, inbox, handler: failing(0) });
-  assert.throws(() => receiver.work(), /Give each its own source/);
-});
-
-test("receivers of two inboxes warn while a worker runs with another handler for their source", async (t) => {
-  const { inboxWith, pool, store } = await testInbox(t);
-  const { logger, logged } = keepLog();
-  const make = (consumer = "shop") =>
-    httpReceiver({
-      inbox: inboxWith({ store: postgres(pool, { schema: store.schema }), consumer, logger }),
-      identity: "stripe",
-      verify: false,
-      handler: () => undefined,
-    });
-  const post = (): Request => new Request("http://localhost/", { method: "POST", body: '{"id":"evt_1"}' });
-  const hasWarned = (): boolean => logged.join().includes("Give each its own source");
-  await make().work().stop();
-  await using worker = make().work();
-  await make("archive")(post());
-  assert.equal(hasWarned(), false);
-  assert.equal((await make()(post())).status, 204);
-  assert.equal(hasWarned(), true);
-  // A second instance of the same code looks alike, so it is not refused.
-  await make().work().stop();
-  assert.notEqual(worker.health().status, "ended");
 });

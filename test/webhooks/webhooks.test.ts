@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { Webhook } from "standardwebhooks";
 import { createHmac } from "node:crypto";
-import { formats, PermanentError, retryIn, sql } from "../../src/index.ts";
-import { httpReceiver, verifiedBy } from "../../src/http.ts";
+import { defineConsumer, formats, PermanentError, retryIn, sql } from "../../src/index.ts";
+import { unlessThrows } from "../../src/http.ts";
 import { sampleJson } from "../message/samples.ts";
 import { gate, testInbox } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -315,24 +315,32 @@ test("a request is answered while the messages of a large batch wait for their h
   assert.equal(Object.keys(await effects()).length, 1_001);
 });
 
-test("options that would be unsafe or wrong are refused when the receiver is made", async (t) => {
-  const { inbox } = await testInbox(t);
-  const make = (more: object) => (): unknown =>
-    httpReceiver({ inbox, handler: record, identity: "cloudevents", ...more });
+test("options that would be unsafe or wrong are refused by the start at the latest", async (t) => {
+  const { pool, schema } = await testInbox(t);
+  async function start({ format = "cloudevents", ...webhook }: { format?: string }): Promise<void> {
+    const routes = { events: { format, webhook, handler: record } };
+    await using consumer = defineConsumer({ name: "accounting", pool, schema, routes } as never);
+    await consumer.start({ port: false, signals: false });
+  }
   const wrong: readonly (readonly [object, RegExp])[] = [
-    [{ identity: "stripe" }, /needs the option verify/],
-    [{ identity: "nothing" }, /There is no format/],
-    [{ identity: "idempotency-key" }, /needs the option principal/],
+    [{ format: "stripe" }, /A webhook needs verify/],
+    [{ format: "stripe", principal: () => ({}) }, /"stripe" needs webhook\.verify/],
+    [{ format: "nothing", verify: false }, /There is no format/],
+    [{ format: "idempotency-key", verify: false }, /needs webhook\.principal/],
     [{ verify: { scheme: "md5", secret: "x" } }, /verify\.scheme must be one of/],
     [{ verify: { scheme: "stripe", secret: "" } }, /verify\.secret/],
     [{ verify: { scheme: "stripe", secret: [] } }, /verify\.secret/],
     [{ verify: { scheme: "standard-webhooks", secret: "whsec_!" } }, /whsec_ and base64/],
     [{ verify: { scheme: "stripe", secret: "x", toleranceMs: -1 } }, /toleranceMs/],
-    [{ maxBodyBytes: 0 }, /maxBodyBytes must be/],
-    [{ handler: undefined }, /handler must be/],
+    [{ verify: "whsec_!" }, /webhook\.verify must be/],
+    [{ verify: false, settledStatus: 400 }, /settledStatus must be/],
+    [{ verify: false, secretHeaders: "x-token" }, /secretHeaders must be a list/],
+    [{ verify: false, path: "hooks" }, /path such as/],
+    [{ verify: false, path: "/health" }, /other than "\/health"/],
+    [{ verify: false, maxBodyBytes: 0 }, /maxBodyBytes must be/],
   ];
   for (const [more, expected] of wrong) {
-    assert.throws(make(more), (error: Error & { code?: string }) => {
+    await assert.rejects(start(more), (error: Error & { code?: string }) => {
       assert.match(error.message, expected);
       assert.doesNotMatch(error.message, /whsec_!/);
       return error.code === "invalid-option";
@@ -345,7 +353,7 @@ test("a vendor's own check, which throws, is the verification: what it lets in i
   const webhook = new Webhook(secret);
   const { send, effects, pool } = await httpCase(t, {
     identity: "standard-webhooks",
-    verify: verifiedBy(({ headers, body }) =>
+    verify: unlessThrows(({ headers, body }) =>
       webhook.verify(Buffer.from(body).toString(), Object.fromEntries(headers)),
     ),
   });
