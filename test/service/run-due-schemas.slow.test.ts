@@ -1,26 +1,39 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createAdmin, createInbox, postgres, retryIn, runDue, type MessageHandler } from "../../src/index.ts";
-import { again } from "../../src/relay.ts";
-import { createRelay } from "../../src/relay/create-relay.ts";
+import {
+  createAdmin,
+  defineConsumer,
+  postgres,
+  retryIn,
+  type MessageHandler,
+  type SchemaOf,
+} from "../../src/index.ts";
+import { again, sent, type DeliverFunction } from "../../src/relay.ts";
 import { addTenant, lockTenant, payment, tenantDatabase } from "../inbox/many-schemas/support.ts";
-import type { Scope } from "../support/cleanup.ts";
+import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 
 async function service(t: Scope, tenants: readonly string[]) {
   const { pool } = await tenantDatabase(t, tenants);
-  const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}`, schemas: "tenant_*" });
-  const { logger } = keepLog();
-  const inbox = createInbox({ store, consumer: "accounting", logger });
+  const schema: SchemaOf = ({ tenant }) => `tenant_${tenant}`;
+  const place = { schema, schemas: "tenant_*" };
   const mails: unknown[] = [];
-  const relays = [
-    createRelay({ store, logger, destinations: { email: (effect) => void mails.push(effect.json()) } }),
-  ];
   const handler: MessageHandler = ({ id, tenant }, { outbox }) =>
     id === "later" ? retryIn(3_600_000) : void outbox.send({ destination: "email", json: `${tenant} ${id}` });
-  const call = () =>
-    runDue({ workers: [(options) => inbox.work(handler, options)], relays, timeLimitMs: 3_600_000 });
-  return { pool, store, inbox, mails, call };
+  /** A new instance of the scheduled function. */
+  function instance(email: DeliverFunction = (effect) => (mails.push(effect.json()), sent())) {
+    const parts = { routes: { payments: { handler } }, destinations: { email } };
+    const consumer = defineConsumer({
+      name: "accounting",
+      pool,
+      ...place,
+      logger: keepLog().logger,
+      ...parts,
+    });
+    onTestEnd(t, () => consumer.close());
+    return { inbox: consumer.route("payments"), call: () => consumer.runDue({ timeLimitMs: 3_600_000 }) };
+  }
+  return { pool, store: postgres(pool, place), mails, instance, ...instance() };
 }
 
 test("a call serves every schema that is not paused, and what was kept before a schema existed", async (t) => {
@@ -62,19 +75,12 @@ test("a schema that is locked keeps a call from no other schema, and the call sa
 });
 
 test("a pause that a destination asked for in one schema holds for the next instance in all", async (t) => {
-  const { store, inbox } = await service(t, ["a", "b"]);
+  const { store, inbox, instance } = await service(t, ["a", "b"]);
   let calls = 0;
   const email = () => (calls++, again("429", { fault: "destination", pauseMs: 3_600_000 }));
-  const call = () =>
-    runDue({
-      relays: [createRelay({ store, logger: keepLog().logger, destinations: { email } })],
-      timeLimitMs: 3_600_000,
-    });
+  const call = () => instance(email).call();
   for (const tenant of ["a", "b"]) {
-    await inbox.process(
-      payment(tenant, "now"),
-      (_, { outbox }) => void outbox.send({ destination: "email", json: tenant }),
-    );
+    await inbox.process(payment(tenant, "now"));
     assert.ok((await call()).nextDueInMs! > 3_400_000);
   }
   assert.equal(calls, 1);

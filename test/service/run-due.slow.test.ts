@@ -1,43 +1,60 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { httpReceiver } from "../../src/http.ts";
 import {
   createAdmin,
+  defineConsumer,
   doctor,
   formats,
-  postgres,
   retryIn,
-  runDue,
+  type Consumer,
+  type ConsumerDefinition,
   type Finding,
   type MessageHandler,
   type RunDueOptions,
 } from "../../src/index.ts";
 import { testOutbox } from "../support/outbox.ts";
-import { again, sent, type RelayOptions } from "../../src/relay.ts";
-import { createRelay } from "../../src/relay/create-relay.ts";
+import { again, sent, type DeliveryContext, type Effect } from "../../src/relay.ts";
 import { consumerStates } from "../../src/store/consumer-states.ts";
 import { queueStatus } from "../../src/store/queue/queue-status.ts";
-import { message, recordEffect, testInbox, type TestInbox } from "../inbox/support.ts";
+import { message, recordEffect, testInbox, usualOptions, type TestInbox } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
-import { testPool } from "../support/postgres.ts";
 import { gate } from "../support/wait.ts";
 
 /** Longer than a test may wait, so a call that waits for its limit fails the test. */
 const timeLimitMs = 3_600_000;
 const hourMs = 3_600_000;
 const decider = { by: "test", why: "test" };
-const identity = formats.header({ idHeader: "id", producer: "shop" });
+const format = formats.header({ idHeader: "id", producer: "shop" });
 const post = (id: string): Request =>
   new Request("http://localhost/", { method: "POST", headers: { id }, body: "{}" });
 const many = (count: number) => Array.from({ length: count }, (_, i) => message(`m${i}`));
 
-const workDue = ({ inbox }: TestInbox, handler: MessageHandler, more: Partial<RunDueOptions> = {}) =>
-  runDue({ workers: [(options) => inbox.work(handler, options)], timeLimitMs, ...more });
+type Changes = Partial<ConsumerDefinition>;
 
-const relayOf = ({ store }: TestInbox, destinations: RelayOptions["destinations"]) =>
-  createRelay({ store, destinations, logger: keepLog().logger });
+/** The consumer whose messages `db.inbox` stores, as a scheduled function declares it. */
+function consumerOf({ pool, schema }: TestInbox, changes: Changes): Consumer {
+  const { consumer: name, ...usual } = usualOptions;
+  const definition = { name, ...usual, pool, schema, logger: keepLog().logger, ...changes };
+  return defineConsumer(definition as never);
+}
+
+/** One call in a new instance of the function. */
+async function callOnce(db: TestInbox, changes: Changes, options: Partial<RunDueOptions> = {}) {
+  await using consumer = consumerOf(db, changes);
+  return await consumer.runDue({ timeLimitMs, ...options });
+}
+
+const workDue = (
+  db: TestInbox,
+  handler: MessageHandler,
+  changes: Changes = {},
+  options?: Partial<RunDueOptions>,
+) => callOnce(db, { routes: { events: { handler } }, ...changes }, options);
+
+const hooks = (handler: MessageHandler = recordEffect) =>
+  ({ hooks: { format, webhook: { verify: false }, handler } }) as const;
 
 const request = ({ inbox }: TestInbox, id: string, delayMs?: number) =>
   inbox.process(
@@ -61,7 +78,7 @@ test("a call applies what is due, sends the effects that this requests, and says
   const db = await testInbox(t);
   await db.inbox.accept([message("now"), message("later")]);
   const mails: unknown[] = [];
-  const relay = relayOf(db, { email: (effect) => void mails.push(effect.json()) });
+  const destinations = { email: (effect: Effect) => (mails.push(effect.json()), sent()) };
   const handler: MessageHandler = ({ id }, { outbox }) => {
     if (id === "later") return retryIn(2 * hourMs);
     outbox.send({ destination: "email", json: "receipt" });
@@ -69,7 +86,7 @@ test("a call applies what is due, sends the effects that this requests, and says
     return undefined;
   };
 
-  const report = await workDue(db, handler, { relays: [relay] });
+  const report = await workDue(db, handler, { destinations });
   assert.deepEqual(mails, ["receipt"]);
   assert.deepEqual([report.messages.applied, report.messages.stored], [1, 1]);
   assert.deepEqual(report.effects, { sent: 1, failed: 0 });
@@ -97,24 +114,22 @@ test("one call applies a backlog with keys in order, over a pool of one connecti
 });
 
 test("a webhook that an operator has retried is applied by the next call, and so is what waited behind it", async (t) => {
-  const db = await testInbox(t, { retry: { maxAttempts: 1 } });
+  const db = await testInbox(t, { route: "hooks" });
   let isBroken = true;
   const handler: MessageHandler = (one, context) => {
     if (isBroken && one.id === "first") throw new Error("no such account");
     return recordEffect(one, context);
   };
-  await db.inbox.accept([message("first", { key: "k" }), message("second", { key: "k" })], {
-    source: "hooks",
-  });
-  const receivers = [httpReceiver({ inbox: db.inbox, identity, handler, source: "hooks" })];
-  assert.equal((await runDue({ receivers, timeLimitMs })).nextDueInMs, undefined);
+  await db.inbox.accept([message("first", { key: "k" }), message("second", { key: "k" })]);
+  await using consumer = consumerOf(db, { retry: { maxAttempts: 1 }, routes: hooks(handler) });
+  assert.equal((await consumer.runDue({ timeLimitMs })).nextDueInMs, undefined);
   assert.equal((await db.quarantined()).length, 1);
 
   isBroken = false;
   await retryAll(db);
-  await runDue({ receivers, timeLimitMs });
+  await consumer.runDue({ timeLimitMs });
   assert.deepEqual(await db.effects(), { first: 1, second: 1 });
-  assert.equal((await receivers[0]!(post("third"))).status, 204);
+  assert.equal((await consumer.route("hooks").fetch(post("third"))).status, 204);
 });
 
 async function retryAll({ store }: TestInbox): Promise<void> {
@@ -122,21 +137,20 @@ async function retryAll({ store }: TestInbox): Promise<void> {
   for (const { id } of await admin.listQuarantine()) await admin.decide("retry", id, decider);
 }
 
-test("a worker for all sources leaves the messages of a scheduled receiver alone, also between its calls", async (t) => {
+test("a call leaves the messages of a route alone that another function's schedule serves", async (t) => {
   const db = await testInbox(t);
-  const receivers = [httpReceiver({ inbox: db.inbox, identity, handler: recordEffect, source: "hooks" })];
-  await runDue({ receivers, timeLimitMs });
-  await db.inbox.accept(message("hook"), { source: "hooks" });
+  await callOnce(db, { routes: hooks() });
+  await db.inboxWith({ route: "hooks" }).accept(message("hook"));
   await db.inbox.accept(message("other"));
   const seen: string[] = [];
   const report = await workDue(db, ({ id }) => void seen.push(id));
   assert.deepEqual([seen, report.nextDueInMs], [["other"], undefined]);
-  await runDue({ receivers, timeLimitMs });
+  await callOnce(db, { routes: hooks() });
   assert.deepEqual(await db.effects(), { hook: 1 });
 });
 
 test("when the time runs out, a call has finished all that it began, and says that more is due", async (t) => {
-  const db = await testInbox(t, { lanes: 2 });
+  const db = await testInbox(t);
   await db.inbox.accept(many(100));
   for (let i = 0; i < 40; i++) await request(db, `e${i}`);
   const counts = { begun: 0, interrupted: 0 };
@@ -145,10 +159,12 @@ test("when the time runs out, a call has finished all that it began, and says th
     await sleep(1_500);
     if (signal.aborted) counts.interrupted++;
   };
-  const relay = relayOf(db, {
-    email: { concurrency: 2, deliver: (_, context) => slow(context).then(() => sent()) },
-  });
-  const report = await workDue(db, (_, context) => slow(context), { relays: [relay], timeLimitMs: 15_000 });
+  const email = {
+    concurrency: 2,
+    deliver: (_: Effect, context: DeliveryContext) => slow(context).then(() => sent()),
+  };
+  const changes = { lanes: 2, destinations: { email } };
+  const report = await workDue(db, (_, context) => slow(context), changes, { timeLimitMs: 15_000 });
   assert.ok(report.messages.applied > 0 && report.effects.sent > 0);
   assert.deepEqual(counts, { begun: report.messages.applied + report.effects.sent, interrupted: 0 });
   assert.equal(report.nextDueInMs, 0);
@@ -156,11 +172,16 @@ test("when the time runs out, a call has finished all that it began, and says th
 });
 
 test("a handler and a destination that hang are interrupted within the time limit, and use up no attempt", async (t) => {
-  const db = await testInbox(t, { retry: { maxAttempts: 1, delayMs: 10 } });
+  const db = await testInbox(t);
   await db.inbox.accept(message("hangs"));
   await request(db, "e");
   const hang = (): Promise<never> => new Promise(() => undefined);
-  const report = await workDue(db, hang, { relays: [relayOf(db, { email: hang })], timeLimitMs: 15_000 });
+  const report = await workDue(
+    db,
+    hang,
+    { retry: { maxAttempts: 1, delayMs: 10 }, destinations: { email: hang } },
+    { timeLimitMs: 15_000 },
+  );
   assert.deepEqual([report.messages.applied, report.effects], [0, { sent: 0, failed: 1 }]);
   assert.notEqual(report.nextDueInMs, undefined);
   assert.deepEqual([await leases(db), await db.quarantined()], [0, []]);
@@ -172,15 +193,16 @@ test("a call does not wait for what an overlapping call has in hand", async (t) 
   await request(db, "e");
   const [handling, sending, release] = [gate(), gate(), gate()];
   let sends = 0;
-  const relays = [relayOf(db, { email: () => (sends++, sending.open(), release.opened) })];
+  const destinations = { email: () => (sends++, sending.open(), release.opened.then(() => sent())) };
   const handler: MessageHandler = async (one, context) => {
     handling.open();
     await release.opened;
     await recordEffect(one, context);
   };
-  const first = workDue(db, handler, { relays });
+  await using consumer = consumerOf(db, { routes: { events: { handler } }, destinations });
+  const first = consumer.runDue({ timeLimitMs });
   await Promise.all([handling.opened, sending.opened]);
-  const second = await workDue(db, handler, { relays });
+  const second = await consumer.runDue({ timeLimitMs });
   assert.deepEqual([second.messages.applied, second.effects.sent, second.nextDueInMs], [0, 0, 0]);
   release.open();
   await first;
@@ -213,37 +235,40 @@ test("a call returns although a destination asks for a pause or cannot be opened
   for (const destination of ["limited", "closed", "fine"])
     await outbox.send(client, { destination, id: "e", json: 1 });
   await client.query("commit").finally(() => client.release());
-  const relay = relayOf(db, {
+  const closed = { open: () => Promise.reject(new Error("refused")), deliver: async () => sent() };
+  const destinations = {
     limited: () => again(new Error("429"), { pauseMs: hourMs }),
-    closed: { open: () => Promise.reject(new Error("refused")), deliver: async () => sent() },
-    fine: () => undefined,
-  });
-  assert.equal((await runDue({ relays: [relay], timeLimitMs })).effects.sent, 1);
-  const states = Object.values(relay.health()).map(({ state }) => state);
-  assert.deepEqual([states, await leases(db)], [["paused", "paused", "open"], 0]);
+    closed: { via: () => closed },
+    fine: () => sent(),
+  };
+  assert.deepEqual((await callOnce(db, { destinations })).effects, { sent: 1, failed: 1 });
+  const waiting = await createAdmin({ store: db.store }).listWaiting();
+  assert.deepEqual(
+    [waiting.map(({ destination }) => destination).sort(), await leases(db)],
+    [["closed", "limited"], 0],
+  );
 });
 
-test("a relay serves any number of calls, and opens its destination only when something is due", async (t) => {
+test("a consumer serves any number of calls, and opens its destination only when something is due", async (t) => {
   const db = await testInbox(t);
   const steps: string[] = [];
   const step = async (name: string): Promise<void> => void steps.push(name);
-  const relay = relayOf(db, {
-    email: {
-      open: () => step("open"),
-      deliver: () => step("send").then(() => sent()),
-      close: () => step("close"),
-    },
+  const via = () => ({
+    open: () => step("open"),
+    deliver: () => step("send").then(() => sent()),
+    close: () => step("close"),
   });
-  await relay.start({ once: true });
+  await using consumer = consumerOf(db, { destinations: { email: { via } } });
+  await consumer.runDue({ timeLimitMs });
   assert.deepEqual(steps, []);
   for (const id of ["a", "b"]) {
     await request(db, id);
-    await relay.start({ once: true });
+    await consumer.runDue({ timeLimitMs });
   }
   assert.deepEqual(steps, ["open", "send", "close", "open", "send", "close"]);
-  await relay.start();
-  await assert.rejects(relay.start({ once: true }), /This relay is running/);
-  await relay.stop();
+  // The service has a relay of its own.
+  await using _service = await consumer.start({ port: false, signals: false });
+  assert.deepEqual((await consumer.runDue({ timeLimitMs })).effects, { sent: 0, failed: 0 });
 });
 
 test("a call deletes old ids, unless a process has done so in the last ten minutes", async (t) => {
@@ -253,32 +278,29 @@ test("a call deletes old ids, unless a process has done so in the last ten minut
                        update source set since = since - interval '5 days'`);
   const lastRun = async (): Promise<unknown> =>
     (await db.pool.query("select finished_at from housekeeping where task = 'messages'")).rows;
-  assert.equal((await workDue(db, recordEffect)).deleted, 3);
+  assert.equal((await workDue(db, recordEffect, { retention: "1d" })).deleted, 3);
   const before = await lastRun();
-  await workDue(db, recordEffect);
+  await workDue(db, recordEffect, { retention: "1d" });
   assert.deepEqual([await lastRun(), await leases(db)], [before, 0]);
 });
 
 test("onProblem is called before the call returns", async (t) => {
   const told: string[] = [];
   const onProblem = ({ code }: Finding): void => void told.push(code);
-  const db = await testInbox(t, { retry: { maxAttempts: 1 }, onProblem });
+  const db = await testInbox(t);
   await db.inbox.accept(message("m"));
-  await workDue(db, () => Promise.reject(new Error("no such account")));
+  await workDue(db, () => Promise.reject(new Error("no such account")), {
+    retry: { maxAttempts: 1 },
+    onProblem,
+  });
   assert.ok(told.includes("quarantine-open"), String(told));
 });
 
 test("a service with only a schedule is healthy between its calls, until two calls are missing", async (t) => {
-  const db = await testInbox(t);
+  const db = await testInbox(t, { route: "hooks" });
   const { store, pool } = db;
-  const receivers = [httpReceiver({ inbox: db.inbox, identity, handler: recordEffect, source: "hooks" })];
-  await runDue({
-    receivers,
-    relays: [relayOf(db, { email: () => undefined })],
-    timeLimitMs,
-    everyMs: 600_000,
-  });
-  await db.inbox.accept(message("waits"), { source: "hooks" });
+  await callOnce(db, { routes: hooks(), destinations: { email: () => sent() } }, { everyMs: 600_000 });
+  await db.inbox.accept(message("waits"));
   await request(db, "e");
   const pass = (minutes: number, tables = ["worker", "queues"]) => {
     const by = `interval '${minutes} minutes'`;
@@ -309,12 +331,11 @@ test("a service with only a schedule is healthy between its calls, until two cal
   assert.equal((await consumerStates(store))[0]!.state, "stopped");
 });
 
-test("a schedule does not hide messages of a source that it does not serve", async (t) => {
+test("a schedule does not hide messages of a route that it does not serve", async (t) => {
   const db = await testInbox(t);
-  const receivers = [httpReceiver({ inbox: db.inbox, identity, handler: recordEffect, source: "hooks" })];
-  await db.inbox.accept(message("forgotten"), { source: "other" });
+  await db.inbox.accept(message("forgotten"));
   await db.pool.query("update waiting set stored_at = stored_at - interval '2 minutes'");
-  await runDue({ receivers, timeLimitMs, everyMs: hourMs });
+  await callOnce(db, { routes: hooks() }, { everyMs: hourMs });
   assert.ok((await doctor(db.store)).some(({ code }) => code === "handler-missing"));
 });
 
@@ -322,49 +343,43 @@ test("an error of a destination is no longer shown once a later call has sent to
   const db = await testInbox(t);
   await request(db, "e");
   const errors = async () => (await queueStatus(db.store)).flatMap(({ error }) => error ?? []);
-  await relayOf(db, { email: () => again(new Error("down"), { afterMs: hourMs }) }).start({ once: true });
+  await callOnce(db, { destinations: { email: () => again(new Error("down"), { afterMs: hourMs }) } });
   assert.match(String(await errors()), /down/);
   await request(db, "f");
-  await relayOf(db, { email: () => undefined }).start({ once: true });
+  await callOnce(db, { destinations: { email: () => sent() } });
   assert.deepEqual(await errors(), []);
 });
 
-test("if one part's database is away, the call serves the other parts and then rejects", async (t) => {
+test("if the relay fails, the call serves the routes and then rejects", async (t) => {
   const db = await testInbox(t);
   await db.inbox.accept(message("m"));
-  const away = postgres(
-    await testPool(t, { url: Object.assign(new URL(db.url), { pathname: "/missing" }).href }),
+  await db.pool.query(`
+    create function refuse() returns trigger language plpgsql as $$ begin raise 'no relays today'; end $$;
+    create trigger refuse before insert on worker for each row when (new.queue like '>%') execute function refuse()`);
+  await assert.rejects(
+    workDue(db, recordEffect, { destinations: { email: () => sent() } }),
+    /no relays today/,
   );
-  const relays = [
-    createRelay({ store: away, destinations: { email: () => undefined }, logger: keepLog().logger }),
-  ];
-  await assert.rejects(workDue(db, recordEffect, { relays }), /missing/);
   assert.deepEqual(await db.effects(), { m: 1 });
 });
 
 test("a call rejects at its time limit if the database does not answer", async (t) => {
   const db = await testInbox(t, {}, { max: 1 });
   const onlyConnection = await db.pool.connect();
-  await assert.rejects(workDue(db, recordEffect, { timeLimitMs: 300 }), /did not end within 300 ms/);
+  await using consumer = consumerOf(db, { routes: { events: { handler: recordEffect } } });
+  await assert.rejects(consumer.runDue({ timeLimitMs: 300 }), /did not end within 300 ms/);
   onlyConnection.release();
-  await workDue(db, recordEffect);
+  await consumer.runDue({ timeLimitMs });
 });
 
 test("wrong options are refused", async (t) => {
   const db = await testInbox(t);
-  const { inbox } = db;
+  await using consumer = consumerOf(db, { routes: hooks() });
   const refused = (options: object, text: RegExp) =>
-    assert.rejects(runDue(options as RunDueOptions), { code: "invalid-option", message: text });
-  const workers = [() => inbox.work(recordEffect)];
-  await refused({ workers }, /needs timeLimitMs/);
-  await refused({ timeLimitMs }, /at least one/);
-  await refused({ workers, timeLimitMs: -1 }, /timeLimitMs must be a whole number/);
-  await refused({ workers, timeLimitMs, every: 1 }, /Did you mean everyMs/);
-  await refused({ receivers: {}, timeLimitMs }, /receivers must be a list/);
-  await refused({ workers, timeLimitMs }, /must pass on their options/);
-  assert.throws(
-    () => inbox.work(recordEffect, { once: true, untilDrained: true }),
-    /either once or untilDrained/,
-  );
+    assert.rejects(consumer.runDue(options as RunDueOptions), { code: "invalid-option", message: text });
+  await refused({}, /needs timeLimitMs/);
+  await refused({ timeLimitMs: -1 }, /timeLimitMs must be a whole number/);
+  await refused({ timeLimitMs, every: 1 }, /Did you mean everyMs/);
+  await refused({ timeLimitMs, workers: [] }, /There is no option .*workers/);
   assert.equal(await leases(db), 0);
 });

@@ -1,28 +1,30 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
-import { httpReceiver } from "../../src/http.ts";
 import {
   createAdmin,
+  again,
+  defineConsumer,
   formats,
-  postgres,
   quarantine,
+  sent,
+  type ConsumerDefinition,
   type Intake,
   type MessageHandler,
   type Source,
+  type StartOptions,
   type Stuck,
 } from "../../src/index.ts";
 import { createRelay } from "../../src/relay/create-relay.ts";
 import { Entrance } from "../../src/service/entrance.ts";
 import { serviceHealth } from "../../src/service/service-health.ts";
-import { startService, type ServiceOptions } from "../../src/service/service.ts";
 import { runOf } from "../inbox/memory-run.ts";
 import { message, testInbox, type TestInbox } from "../inbox/support.ts";
+import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
-import { testPool } from "../support/postgres.ts";
 import { gate, until } from "../support/wait.ts";
 
-const identity = formats.header({ idHeader: "id", producer: "shop" });
+const format = formats.header({ idHeader: "id", producer: "shop" });
 const post = (id: string): RequestInit => ({ method: "POST", headers: { id }, body: "{}" });
 
 /** A source without messages. `steps` gets what is done to it. */
@@ -31,40 +33,47 @@ function idleSource(steps: string[]): Source & { readonly intake: Promise<Intake
   return {
     name: "idle",
     intake: new Promise((resolve) => (started = resolve)),
-    start: async (intake) => started(intake),
+    start: async (intake) => (steps.push("source starts"), started(intake)),
     settle: async () => undefined,
     stop: async () => void steps.push("source stops"),
     close: async () => undefined,
   };
 }
 
-/** A service with a part of each kind. `steps` gets what happens to them. */
+/** Starts a consumer with a webhook, a source and a destination. `steps` gets what happens to them. */
 async function startAll(
   t: Scope,
-  { inbox, store }: TestInbox,
+  { pool, schema }: TestInbox,
   handler: MessageHandler<unknown, void>,
-  more: ServiceOptions = {},
+  { changes, ...options }: StartOptions & { changes?: Partial<ConsumerDefinition> } = {},
 ) {
   const steps: string[] = [];
   const source = idleSource(steps);
-  const relay = createRelay({ store, destinations: { email: () => undefined }, logger: keepLog().logger });
-  const starting = startService({
-    receivers: { "/hooks": httpReceiver({ inbox, identity, handler }) },
-    runs: { queue: () => (steps.push("run starts"), inbox.run(source, handler)) },
-    relays: [
-      {
-        ...relay,
-        start: () => relay.start().then(() => void steps.push("relay has started")),
-        stop: () => (steps.push("relay stops"), relay.stop()),
-      },
-    ],
+  function info(text: string): void {
+    if (text.startsWith("The relay sends to")) steps.push("relay has started");
+    if (text.startsWith("The relay has stopped")) steps.push("relay has stopped");
+  }
+  const definition: ConsumerDefinition = {
+    name: "accounting",
+    pool,
+    schema,
+    logger: { ...keepLog().logger, info },
+    routes: {
+      hooks: { format, webhook: { path: "/hooks", verify: false }, handler },
+      queue: { source: () => source, handler },
+    },
+    destinations: { email: () => sent() },
+    ...changes,
+  };
+  const consumer = defineConsumer(definition as never);
+  const starting = consumer.start({
     port: 0,
     host: "127.0.0.1",
     close: () => steps.push("close"),
-    ...more,
+    ...options,
   });
-  onTestEnd(t, () => starting.then((service) => service.stop()).catch(() => undefined));
-  return { starting, steps, source };
+  onTestEnd(t, () => consumer.close().catch(() => undefined));
+  return { consumer, starting, steps, source };
 }
 
 test("SIGTERM stops the intake, lets a request finish, then stops the relay, and closes last", async (t) => {
@@ -95,10 +104,10 @@ test("SIGTERM stops the intake, lets a request finish, then stops the relay, and
   await service.finished;
   assert.deepEqual(steps, [
     "relay has started",
-    "run starts",
+    "source starts",
     "source stops",
     "handler ends",
-    "relay stops",
+    "relay has stopped",
     "close",
   ]);
   await assert.rejects(fetch(`${url}/health`));
@@ -140,9 +149,9 @@ test("after SIGTERM, /health answers 503 and webhooks are applied until the drai
 for (const [name, how, options, expected] of [
   ["stop() does not drain by default", "stop", {}, []],
   ["Ctrl-C does not drain by default", "SIGINT", {}, []],
-  ["a service without a port does not drain by default", "SIGTERM", { port: undefined }, []],
-  ["a service without receivers does not drain by default", "SIGTERM", { receivers: {} }, []],
-  ["drainMs also holds for stop() and a server of your own", "stop", { port: undefined, drainMs: 9 }, [9]],
+  ["a service without a port does not drain by default", "SIGTERM", { port: false }, []],
+  ["a service without webhooks does not drain by default", "SIGTERM", { changes: { routes: {} } }, []],
+  ["drainMs also holds for stop() and a server of your own", "stop", { port: false, drainMs: 9 }, [9]],
 ] as const)
   test(name, async (t) => {
     const drain = holdDrain(t);
@@ -155,14 +164,14 @@ for (const [name, how, options, expected] of [
     assert.deepEqual(drain.asked, expected);
   });
 
-test("the service runs the worker of a receiver, which applies a webhook that is retried from quarantine", async (t) => {
+test("the service runs the worker of a route with a webhook, which applies a webhook that is retried from quarantine", async (t) => {
   const at = await testInbox(t);
   const calls: string[] = [];
   const { starting } = await startAll(
     t,
     at,
     ({ id }) => (calls.push(id) === 1 ? quarantine("not yet") : undefined),
-    { port: undefined, signals: false },
+    { port: false, signals: false },
   );
   const service = await starting;
   assert.equal(service.port, undefined);
@@ -178,18 +187,18 @@ test("if a run fails, all parts stop and finished rejects with its error", async
   const service = await starting;
   (await source.intake).end(new Error("the queue was deleted"));
   await assert.rejects(service.finished, { code: "source-failed" });
-  assert.deepEqual(steps.slice(-2), ["relay stops", "close"]);
+  assert.deepEqual(steps.slice(-2), ["relay has stopped", "close"]);
   assert.equal((await service.health()).status, "stopping");
 });
 
 test("if the port is taken, what has started is stopped, and the start rejects", async (t) => {
   const { port } = await (
-    await startAll(t, await testInbox(t), () => undefined, { receivers: {}, runs: {} })
+    await startAll(t, await testInbox(t), () => undefined, { changes: { routes: {} } })
   ).starting;
   const listeners = process.listenerCount("SIGINT");
   const { starting, steps } = await startAll(t, await testInbox(t), () => undefined, { port });
   await assert.rejects(starting, { code: "EADDRINUSE" });
-  assert.deepEqual(steps.slice(2), ["source stops", "relay stops", "close"]);
+  assert.deepEqual(steps.slice(2), ["source stops", "relay has stopped", "close"]);
   assert.equal(process.listenerCount("SIGINT"), listeners);
 });
 
@@ -201,16 +210,16 @@ test("an error of close rejects the stop", async (t) => {
 
 test("a part in trouble makes the service degraded, and /health still answers 200, without the error", async (t) => {
   const at = await testInbox(t);
-  const relay = createRelay({ store: at.store, destinations: { email: () => undefined } });
-  const health = () => ({
-    email: { ...relay.health()["email"]!, state: "paused" as const, lastError: "secret" },
+  const email = () => again("secret", { fault: "destination", pauseMs: 3_600_000 });
+  const { consumer, starting } = await startAll(t, at, () => undefined, {
+    changes: { destinations: { email } },
   });
-  const service = await (await startAll(t, at, () => undefined, { relays: [{ ...relay, health }] })).starting;
-  const { status, runs, relays } = await service.health();
-  assert.deepEqual(
-    [status, Object.keys(runs), relays[0]!["email"]!.lastError],
-    ["degraded", ["/hooks", "queue"], "secret"],
+  const service = await starting;
+  await inTransaction(at.pool, (tx) =>
+    consumer.outbox.send(tx, { destination: "email", id: "e", json: 1 } as never),
   );
+  const { runs, relays } = await until(service.health, ({ status }) => status === "degraded");
+  assert.deepEqual([Object.keys(runs), relays[0]!["email"]!.lastError], [["/hooks", "queue"], "secret"]);
   const response = await service.fetch(new Request("http://localhost/health"));
   assert.deepEqual([response.status, await response.json()], [200, { status: "degraded" }]);
 });
@@ -219,7 +228,7 @@ test("something stuck in a run or a relay makes the service degraded", async (t)
   const { inbox, store } = await testInbox(t);
   const work = inbox.work(() => undefined);
   onTestEnd(t, async () => void (await work.stop()));
-  const relay = createRelay({ store, destinations: { email: () => undefined } });
+  const relay = createRelay({ store, destinations: { email: () => sent() } });
   const stuck: Stuck[] = [
     {
       consumer: "accounting",
@@ -233,7 +242,7 @@ test("something stuck in a run or a relay makes the service degraded", async (t)
   async function statusWith(ofRun: object, ofRelay: object): Promise<string> {
     const run = { ...work, health: () => ({ ...work.health(), ...ofRun }) };
     const health = () => ({ email: { ...relay.health()["email"]!, ...ofRelay } });
-    return (await serviceHealth(new Map([["queue", run]]), [{ ...relay, health }], t.signal)).status;
+    return (await serviceHealth(new Map([["queue", run]]), { ...relay, health }, t.signal)).status;
   }
   assert.deepEqual(
     [await statusWith({}, {}), await statusWith({ stuck }, {}), await statusWith({}, { stuck })],
@@ -257,49 +266,24 @@ test("a run is failing as soon as its handler fails for all, however many were a
 });
 
 test("wrong options are refused with what to give", async (t) => {
-  const { inbox } = await testInbox(t);
-  const receiver = httpReceiver({ inbox, identity, handler: () => undefined });
+  const at = await testInbox(t);
   for (const [options, message] of [
-    [{}, /at least one of/],
-    [{ relay: {} }, /Did you mean relays/],
-    [{ relays: {} }, /list of what createRelay/],
-    [{ receivers: { hooks: receiver } }, /paths such as/],
-    [{ receivers: { "/health": receiver } }, /other than "\/health"/],
-    [{ receivers: { "/hooks": () => undefined } }, /made by httpReceiver/],
-    [{ receivers: { "/hooks": receiver }, port: Number.NaN }, /port/],
-    [{ receivers: { "/hooks": receiver }, drainMs: -1 }, /drainMs/],
-    [{ runs: { queue: {} } }, /must be a function/],
-    [{ runs: { queue: () => undefined } }, /must return what inbox.run/],
-  ] as const)
-    await assert.rejects(startService(options as ServiceOptions), { code: "invalid-option", message });
-});
-
-test("receivers of two pools with one consumer and source are refused, unless they have one handler", async (t) => {
-  const { inboxWith, store } = await testInbox(t);
-  const beside = postgres(await testPool(t), { schema: store.schema });
-  const [one, other] = [(): void => undefined, (): void => undefined];
-  const start = (handler: MessageHandler<unknown, void>, source?: string) =>
-    startService({
-      signals: false,
-      receivers: {
-        "/a": httpReceiver({ inbox: inboxWith({}), identity, handler: one }),
-        "/b": httpReceiver({ inbox: inboxWith({ store: beside }), identity, handler, source }),
-      },
-    });
-  await assert.rejects(start(other), /Give each its own source/);
-  for (const service of [await start(one), await start(other, "b")]) {
-    assert.notEqual((await service.health()).status, "stopping");
-    await service.stop();
+    [{ port: Number.NaN }, /port must be a whole number/],
+    [{ drainMs: -1 }, /drainMs must be a whole number/],
+    [{ signals: "no" }, /signals must be true or false/],
+    [{ close: true }, /close must be a function/],
+  ] as const) {
+    const { starting } = await startAll(t, at, () => undefined, options as StartOptions);
+    await assert.rejects(starting, { code: "invalid-option", message });
   }
 });
 
-test("a relay that has run is refused, but one that was only stopped starts, and stops again", async (t) => {
-  const { store } = await testInbox(t);
-  const { logger, logged } = keepLog();
-  const relay = createRelay({ store, destinations: { email: () => undefined }, logger });
-  await relay.stop();
-  const options = { signals: false, relays: [relay] };
-  await (await startService(options)).stop();
-  assert.match(logged.join(), /The relay has stopped/);
-  await assert.rejects(startService(options), { code: "invalid-option", message: /was stopped/ });
+test("a consumer whose service has stopped starts again, with a new relay", async (t) => {
+  const { consumer, starting, steps } = await startAll(t, await testInbox(t), () => undefined, {
+    changes: { routes: {} },
+  });
+  await (await starting).stop();
+  await (await consumer.start({ port: false, signals: false })).stop();
+  const life = ["relay has started", "relay has stopped"];
+  assert.deepEqual(steps, [...life, "close", ...life]);
 });
