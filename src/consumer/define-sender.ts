@@ -72,7 +72,7 @@ function webhookOf(sender: SenderDefinition, options: SenderOptions): Webhook {
     [...Object.keys(partNames), "producer"].map((name) => [name, anything]),
   );
   const rules = { ...ofWebhook, ...ofFormat, ...needs, secret: anything, toleranceMs: aTolerance };
-  checkOptions(`${sender.name}: `, options, rules);
+  checkOptions<object>(`${sender.name}: `, options, rules);
   const { secret, toleranceMs, producer, verify } = options;
   if (verify !== undefined && (secret ?? toleranceMs) !== undefined)
     throw invalidOption(
