@@ -1,4 +1,4 @@
-// Builds the package into `dist/`. Its code and its types are there once, for both `import` and `require`.
+// Builds the package into `dist/`, or into the folder that you name. Its code and its types are there once, for both `import` and `require`.
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { commonJsFiles } from "./build/common-js.ts";
@@ -6,7 +6,7 @@ import { declarationFiles } from "./build/declarations.ts";
 import { buildModules } from "./build/modules.ts";
 
 const root = resolve(import.meta.dirname, "..");
-const dist = join(root, "dist");
+const dist = resolve(process.argv[2] ?? join(root, "dist"));
 
 rmSync(dist, { recursive: true, force: true });
 const modules = await buildModules(root);

@@ -11,6 +11,7 @@ export const eachPush: Readonly<Record<"guards" | "wider", readonly string[]>> =
     // The earlier releases, the README and the reference.
     "releases/",
     "examples/readme",
+    "examples/guide-blocks.",
     "docs.",
     "reference.",
     "live-schema.",

@@ -6,7 +6,6 @@ import { metrics } from "../src/observe/metrics.ts";
 import { prometheusName } from "../src/prometheus.ts";
 import { compileErrors } from "./support/compile-examples.ts";
 import { exampleDatabase, examplesOf, runExample } from "./support/run-example.ts";
-import { brokerModule } from "./brokers/documented-programs.ts";
 
 const root = resolve(import.meta.dirname, "..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
@@ -15,7 +14,7 @@ const documents = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md"].concat(
   readdirSync(join(root, "examples"))
     .map((name) => `examples/${name}/README.md`)
     .filter((path) => existsSync(join(root, path))),
-  ["RELEASING.md", "OLDER-RELEASES.md", "bench/README.md", "src/compat/README.md", "test/system/README.md"],
+  ["RELEASING.md", "SECURITY.md", "bench/README.md", "test/system/README.md"],
   ["docs", "contributing"].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
       .filter((path) => path.endsWith(".md"))
@@ -107,42 +106,24 @@ test("the commands that documents name are the package's scripts", () => {
   }
 });
 
-test("the examples of the pages on webhooks, effects and NestJS compile under strict", () => {
+// test/examples/guide-blocks.slow.test.ts compiles every block, but lets it use the imports of its page's program.
+test("the examples of the pages on webhooks, effects and NestJS have all their imports", () => {
   const pages = ["http", "sources/webhooks", "advanced/effects", "advanced/destinations", "advanced/nestjs"];
   const examples = pages.flatMap((page) => examplesOf(`docs/${page}.md`));
   assert.ok(examples.length >= 12);
   assert.deepEqual(compileErrors([...examples, examplesOf("docs/outbox.md").join("\n")]), []);
 });
 
-test("the route of each broker's page compiles under strict, in the consumer of docs/brokers.md", () => {
-  const brokers = ["rabbitmq", "kafka", "nats", "sqs", "pubsub"] as const;
-  assert.deepEqual(compileErrors(brokers.map(brokerModule)), []);
-});
-
-const isProgram = (example: string): boolean => example.startsWith("import ");
+const isRoute = (example: string): boolean => /^\w+: \{/.test(example);
 
 /** The consumer of docs/handlers.md, with all routes of that page and of the page on transactions. */
 function handlerExample(): string {
   const [first = "", ...routes] = ["docs/handlers.md", "docs/advanced/transactions.md"].flatMap(examplesOf);
   return (
-    first.replace("routes: {\n", (start) => start + routes.filter((one) => !isProgram(one)).join("")) +
+    first.replace("routes: {\n", (start) => start + routes.filter(isRoute).join("")) +
     "const cachedBalances = new Map<string, number>();"
   );
 }
-
-test("the examples of docs/consumer.md, the lower level and the pages on ids compile under strict", () => {
-  const module = examplesOf("docs/consumer.md");
-  assert.ok(module.length >= 4);
-  const programs = ["src/compat/README.md", "docs/identity.md", "docs/sources/formats.md"].flatMap(
-    examplesOf,
-  );
-  assert.deepEqual(compileErrors([module.join("\n"), ...programs]), []);
-});
-
-test("the examples of docs/handlers.md and docs/advanced/transactions.md compile under strict", () => {
-  const programs = examplesOf("docs/advanced/transactions.md").filter(isProgram);
-  assert.deepEqual(compileErrors([handlerExample(), ...programs]), []);
-});
 
 test("the handlers of docs/handlers.md credit the same payments, and fail for an unknown account", async (t) => {
   const database = await exampleDatabase(t);
