@@ -3,20 +3,15 @@ import type { DocumentedType } from "./documented-types.ts";
 import { addressOf } from "./fields-doc.ts";
 import { markdownTable } from "./markdown-table.ts";
 import { commentOf, membersOf, type Exported, type PublicApi } from "./public-api.ts";
-import { lowerLevel, mainGroups, type ExportGroup } from "./reference-groups.ts";
+import { mainGroups, type ExportGroup } from "./reference-groups.ts";
 
 const mainPath = "transactional-inbox";
 
 const head = `# API reference
 
-Every export of the package, by import path. Begin with \`defineConsumer\`. The [lower-level calls](#lower-level-calls) are at the end.
+Every export of the package, by import path. Begin with \`defineConsumer\`.
 See also [options and results](options.md), [errors](errors.md) and the [command line](cli.md).
 \`npm run docs\` writes this page from the comments in \`src/\`.
-`;
-
-const lowerLevelHead = `## Lower-level calls
-
-A declared consumer is built on these calls, and programs that use them keep working. [Their guide](../../src/compat/README.md) shows how to move to \`defineConsumer\`.
 `;
 
 interface Page {
@@ -26,7 +21,6 @@ interface Page {
 
 const isValue = ({ symbol, isTypeOnly }: Exported): boolean =>
   !isTypeOnly && (symbol.flags & ts.SymbolFlags.Value) !== 0;
-const isCurrent = ({ deprecated }: Exported): boolean => deprecated === undefined;
 const isIn = ({ calls, objects }: ExportGroup, { name }: Exported): boolean =>
   calls.includes(name) || objects.includes(name);
 const headed = (heading: string, lines: readonly string[]): readonly string[] =>
@@ -35,23 +29,10 @@ const headed = (heading: string, lines: readonly string[]): readonly string[] =>
 /** The text of `docs/reference/api.md`, made from the exports and their comments. */
 export function apiDocument({ checker, modules }: PublicApi, types: readonly DocumentedType[]): string {
   const page = { checker, types };
-  const usual = [...modules].flatMap(([path, all]) => {
-    const exports = all.filter((one) => isCurrent(one) && !isIn(lowerLevel, one));
-    return headed(
-      `## ${path}`,
-      path === mainPath ? mainSection(page, exports) : moduleSection(page, exports),
-    );
-  });
-  const lower = [...modules].flatMap(([path, all]) => {
-    const deprecated = all.filter((one) => !isCurrent(one)).map(({ name }) => `\`${name}\``);
-    return headed(`### From ${path}`, [
-      ...groupTables(page, all.filter(isCurrent), lowerLevel),
-      ...(deprecated.length === 0
-        ? []
-        : [`Deprecated, and kept for older programs: ${deprecated.join(", ")}.`, ""]),
-    ]);
-  });
-  return [head, ...usual, lowerLevelHead, ...lower].join("\n");
+  const sections = [...modules].flatMap(([path, exports]) =>
+    headed(`## ${path}`, path === mainPath ? mainSection(page, exports) : moduleSection(page, exports)),
+  );
+  return [head, ...sections].join("\n");
 }
 
 function mainSection(page: Page, exports: readonly Exported[]): readonly string[] {

@@ -1,5 +1,5 @@
 import ts from "typescript";
-import { deprecationOf, membersOf, type PublicApi } from "./public-api.ts";
+import { isInternal, membersOf, type PublicApi } from "./public-api.ts";
 
 /** A type whose fields the reference lists. */
 export interface DocumentedType {
@@ -34,7 +34,7 @@ export function documentedTypes({ checker, modules }: PublicApi): readonly Docum
     symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
   const paths = new Map<ts.Symbol, string | undefined>();
   for (const [path, exports] of modules) {
-    for (const { name, symbol } of exports.filter(({ deprecated }) => deprecated === undefined)) {
+    for (const { name, symbol } of exports) {
       const isNamespace = (symbol.flags & ts.SymbolFlags.ValueModule) !== 0;
       for (const one of isNamespace ? checker.getExportsOfModule(symbol).map(resolved) : [symbol])
         if (!paths.has(one)) paths.set(one, isNamespace ? name : path);
@@ -53,10 +53,7 @@ export function documentedTypes({ checker, modules }: PublicApi): readonly Docum
   const types: DocumentedType[] = [];
   // A Map also visits what `follow` adds to it meanwhile.
   for (const [symbol, path] of paths) {
-    if (
-      [foreign, passedOn, repeated].some((names) => names.test(symbol.name)) ||
-      deprecationOf(symbol) !== undefined
-    )
+    if ([foreign, passedOn, repeated].some((names) => names.test(symbol.name)) || isInternal(symbol))
       continue;
     const isType = (symbol.flags & (ts.SymbolFlags.Interface | ts.SymbolFlags.TypeAlias)) !== 0;
     const fields = isType ? variantsOf(checker, symbol).flatMap(membersOf) : [];
@@ -96,5 +93,5 @@ const isDerived = (node: ts.Node): boolean =>
 function isOwnType({ flags, declarations }: ts.Symbol): boolean {
   const file = declarations?.[0]?.getSourceFile();
   const isType = (flags & (ts.SymbolFlags.Interface | ts.SymbolFlags.TypeAlias)) !== 0;
-  return isType && file?.isDeclarationFile === false && !file.fileName.includes("/src/compat/");
+  return isType && file?.isDeclarationFile === false;
 }

@@ -3,7 +3,7 @@ import type { DocumentedType } from "./documented-types.ts";
 import { fieldsOf, type Field } from "./fields.ts";
 import { markdownTable } from "./markdown-table.ts";
 import { commentOf } from "./public-api.ts";
-import { declaredTypes, lowerLevelTypes, withMembers } from "./reference-groups.ts";
+import { declaredTypes, withMembers } from "./reference-groups.ts";
 import { subjectOf, subjects, type Subject } from "./reference-subjects.ts";
 
 const head = `# Options and results
@@ -45,11 +45,10 @@ export function optionsDocuments(
     if (table === undefined) throw new Error(`reference-groups.ts names ${title}, which has no table.`);
     return table;
   };
-  const [declared, lower] = [declaredTypes.map(named), lowerLevelTypes.map(named)];
-  const others = tables.filter((table) => !declared.includes(table) && !lower.includes(table));
+  const declared = declaredTypes.map(named);
+  const others = tables.filter((table) => !declared.includes(table));
   const inOrder = [
     ...declared,
-    ...lower,
     ...others.filter(({ type }) => isOptions(type)),
     ...others.filter(({ type }) => !isOptions(type)),
   ];
@@ -64,8 +63,7 @@ export function optionsDocuments(
     );
     if (!isOptions(own)) return ofConsumer ?? firstHand;
     // The options of each destination thus link to DeliveryOptions alone, although a declared destination has most of them too.
-    const isUsual =
-      firstHand !== undefined && isOptions(firstHand) && !lowerLevelTypes.includes(firstHand.title);
+    const isUsual = firstHand !== undefined && isOptions(firstHand);
     return isUsual && !declaredTypes.includes(own.title) ? firstHand : (ofConsumer ?? firstHand);
   };
   const tablesOf = (subject: Subject): readonly Table[] =>

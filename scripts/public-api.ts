@@ -16,8 +16,6 @@ export interface Exported {
   readonly symbol: ts.Symbol;
   /** Whether it is exported with `type`, even if it is a class. */
   readonly isTypeOnly: boolean;
-  /** The text of its `@deprecated` tag, if it has one. */
-  readonly deprecated: string | undefined;
 }
 
 /** Reads the sources of all entry points. */
@@ -44,12 +42,7 @@ export function readPublicApi(): PublicApi {
     const exports = checker.getExportsOfModule(module).map((alias): Exported => {
       const symbol = alias.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(alias) : alias;
       const isTypeOnly = alias.declarations?.some(ts.isTypeOnlyImportOrExportDeclaration) ?? false;
-      return {
-        name: alias.name,
-        symbol,
-        isTypeOnly,
-        deprecated: deprecationOf(alias) ?? deprecationOf(symbol),
-      };
+      return { name: alias.name, symbol, isTypeOnly };
     });
     const path = name === "index" ? "transactional-inbox" : `transactional-inbox/${name}`;
     return [path, exports.sort((a, b) => a.name.localeCompare(b.name, "en"))] as const;
@@ -57,13 +50,9 @@ export function readPublicApi(): PublicApi {
   return { checker, modules: new Map(modules) };
 }
 
-/** Returns the text of `@deprecated`, if every declaration has the tag: one old overload does not deprecate a function. */
-export function deprecationOf({ declarations = [] }: ts.Symbol): string | undefined {
-  const tags = declarations.map(ts.getJSDocDeprecatedTag);
-  return tags.length > 0 && tags.every(Boolean)
-    ? (ts.getTextOfJSDocComment(tags[0]?.comment) ?? "")
-    : undefined;
-}
+/** Whether a declaration is only for the package itself. It has the tag `@deprecated`, so that editors strike it out and list it last. */
+export const isInternal = ({ declarations = [] }: ts.Symbol): boolean =>
+  declarations.length > 0 && declarations.every((one) => ts.getJSDocDeprecatedTag(one) !== undefined);
 
 /** Turns each page that a text names, such as `docs/advanced/drivers.md`, into a link from a page of `docs/reference`. */
 export const withLinks = (text: string): string =>
@@ -76,20 +65,9 @@ export const commentOf = (checker: ts.TypeChecker, symbol: ts.Symbol): string =>
     .replaceAll(/\s+/g, " ")
     .trim();
 
-/** An interface of `src/compat` extends a current one with what older releases had. Only the current one is documented. */
-function currentMembers(type: ts.Type): readonly ts.Symbol[] {
-  const inCompat = type.getSymbol()?.declarations?.[0]?.getSourceFile().fileName.includes("/src/compat/");
-  const base = inCompat ? type.getBaseTypes()?.[0] : undefined;
-  return base === undefined ? type.getProperties() : currentMembers(base);
-}
-
-/** Returns the members of a type that this package declares, including inherited ones, without deprecated and private ones. */
+/** Returns the members of a type that this package declares, including inherited ones, without internal and private ones. */
 export const membersOf = (type: ts.Type): readonly ts.Symbol[] =>
-  currentMembers(type).filter((member) => {
+  type.getProperties().filter((member) => {
     const file = member.declarations?.[0]?.getSourceFile();
-    return (
-      file?.isDeclarationFile === false &&
-      !/^(__@|#)/.test(member.name) &&
-      deprecationOf(member) === undefined
-    );
+    return file?.isDeclarationFile === false && !/^(__@|#)/.test(member.name) && !isInternal(member);
   });

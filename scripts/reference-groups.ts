@@ -1,4 +1,4 @@
-// The order of the reference. What a service with `defineConsumer` needs comes first, and the lower-level calls come last.
+// The order of the reference.
 
 /** A part of `docs/reference/api.md`. */
 export interface ExportGroup {
@@ -32,38 +32,23 @@ export const mainGroups: readonly ExportGroup[] = [
   },
   {
     title: "Effects outside a handler",
-    calls: names("createOutbox effectResults effectIdOf"),
+    calls: names("effectResults effectIdOf"),
     objects: names("Outbox"),
   },
   {
     title: "Operating",
     calls: names(
-      "migrate printMigrations doctor subscribe createAdmin reconcile sentFile sentInbox sentQuery",
+      "postgres migrate printMigrations doctor subscribe createAdmin reconcile sentFile sentInbox sentQuery",
     ),
     objects: names("Admin"),
   },
 ];
 
-/** What `defineConsumer` makes needless, from all import paths. */
-export const lowerLevel: ExportGroup = {
-  title: "Lower-level calls",
-  calls: names(
-    "postgres createInbox batch startService runDue httpReceiver createRelay InboxModule InboxHandler Inboxes",
-  ),
-  objects: names("Inbox Work Relay"),
-};
-
 /** The objects whose members `docs/reference/api.md` lists. */
-export const withMembers: readonly string[] = [...mainGroups, lowerLevel].flatMap(({ objects }) => objects);
+export const withMembers: readonly string[] = mainGroups.flatMap(({ objects }) => objects);
 
 /** The types with which the pages in `docs/reference/options/` begin. */
 export const declaredTypes: readonly string[] = names(
   "ConsumerDefinition RouteDefinition Webhook OwnDestination MadeDestination RetryOptions StartOptions ConsumerChanges " +
     "Message RouteContext RouteOutbox HandlerEffect Effect",
-);
-
-/** The options of the lower-level calls, which have a page of their own. */
-export const lowerLevelTypes: readonly string[] = names(
-  "InboxOptions PostgresOptions ManySchemasOptions CallOptions RunOptions WorkerOptions WorkOptions HandlerContext HandlerOutbox " +
-    "ServiceOptions RunDueOptions OnceOptions HttpReceiverOptions RelayOptions RelayStartOptions InboxModuleOptions InboxHandlerOptions",
 );

@@ -1,5 +1,4 @@
 import type { DocumentedType } from "./documented-types.ts";
-import { lowerLevelTypes } from "./reference-groups.ts";
 
 /** A page in `docs/reference/options/`. */
 export interface Subject {
@@ -21,14 +20,14 @@ export const subjects: readonly Subject[] = [
     title: "The consumer and its routes",
     about: "`defineConsumer`, routes, retries and `start`",
     names: /^(?:RetryOptions|ConsumerModuleOptions|DueReport)$/,
-    folders: /^consumer/,
+    folders: /^(?:consumer|service|nestjs)/,
   },
   {
     page: "handlers",
     title: "Handlers and messages",
     about: "what a handler gets, `byType`, and the outcome of `process`",
     names:
-      /^(?:Message|Route(?:Context|Outbox)|Handler|HandlerTx|Tx|Statement|QueryResult|Processed|JsonMessageInput)$/,
+      /^(?:Message|Route(?:Context|Outbox)|Handler(?:Context|Outbox|Tx)?|Tx|Statement|QueryResult|Processed|JsonMessageInput)$/,
     folders: /^inbox\/(?:handlers|calls)|^message$/,
   },
   {
@@ -93,7 +92,7 @@ export const subjects: readonly Subject[] = [
     page: "replay",
     title: "Replay and reconciliation",
     about: "handling old messages again, and finding missing messages",
-    names: /Replay|^(?:RetireOptions|StoredBodiesOptions|Sent(?:Inbox|Query)Options)$/,
+    names: /Replay|^(?:RetireOptions|Sent(?:Inbox|Query)Options)$/,
     folders: /^\w+\/(?:replay|reconcile)/,
   },
   {
@@ -101,13 +100,6 @@ export const subjects: readonly Subject[] = [
     title: "Migration and retention",
     about: "the tables, encryption keys, and how long ids are kept",
     folders: /^store|^operate\/retention/,
-  },
-  {
-    page: "lower-level",
-    title: "Lower-level calls",
-    about: "`createInbox`, `httpReceiver`, `createRelay` and the like",
-    names: new RegExp(`^(?:${lowerLevelTypes.join("|")})$`),
-    folders: /^(?:service|nestjs|inbox\/|compat|queue)/,
   },
 ];
 

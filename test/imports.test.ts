@@ -19,7 +19,7 @@ test("a service that consumes loads no command line and no local PostgreSQL", as
   for (const broker of ["http", "kafka", "nats", "pubsub", "rabbitmq", "sqs"]) {
     const { sources, packages, bytes } = await loadedBy(["index", broker]);
     assert.ok(sources.includes("src/inbox/attempt/attempt.ts"));
-    const wrong = /^src\/(?:cli|local-postgres|compat\/commands)\b/;
+    const wrong = /^src\/(?:cli|local-postgres)\b/;
     assert.deepEqual(
       sources.filter((path) => wrong.test(path)),
       [],
@@ -93,7 +93,7 @@ test("the bundle of a service that does not migrate has none of the schema's ste
   const { outputFiles } = await build({
     ...forNode,
     stdin: {
-      contents: 'export { createInbox, defineConsumer, postgres } from "./src/index.ts"',
+      contents: 'export { defineConsumer, postgres } from "./src/index.ts"',
       resolveDir: root,
     },
     write: false,

@@ -15,12 +15,10 @@ import { listedCommands } from "./cli/listed-commands.ts";
 
 const root = resolve(import.meta.dirname, "..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
-const findSection = (page: string, title: string, level: string): string | undefined =>
+const sectionOf = (page: string, title: string): string =>
   read(page)
-    .split(`\n${level} `)
-    .find((text) => text.startsWith(`${title}\n`));
-const sectionOf = (page: string, title: string, level = "##"): string =>
-  findSection(page, title, level) ?? assert.fail(`${page} has no section ${title}`);
+    .split("\n## ")
+    .find((text) => text.startsWith(`${title}\n`)) ?? assert.fail(`${page} has no section ${title}`);
 const fieldsIn = (subject: string, type: string): string =>
   sectionOf(`docs/reference/options/${subject}.md`, type);
 
@@ -78,10 +76,10 @@ test("the fields of a result are in a table", () => {
   assert.match(fieldsIn("handlers", "Processed"), /^\| `outcome` \| `Outcome` \|/m);
 });
 
-test("a type with many fields of another type names them, and the declared consumer's page describes them", () => {
+test("a type with many fields of another type names them, and the consumer's page describes them", () => {
   assert.match(fieldsIn("consumer", "ConsumerDefinition"), /^### ConsumerDefinition\.handlerTimeoutMs$/m);
   assert.match(
-    fieldsIn("lower-level", "InboxOptions"),
+    fieldsIn("consumer", "RouteDefinition"),
     /^It has these fields of \[ConsumerDefinition\].*`handlerTimeoutMs`/m,
   );
 });
@@ -121,11 +119,10 @@ test("docs/reference/api.md names every export under its import path", async () 
   });
   for (const [file, { exports }] of Object.entries(metafile.outputs)) {
     const path = `transactional-inbox/${basename(file, ".js")}`.replace("/index", "");
-    const lowerLevel = findSection("docs/reference/api.md", `From ${path}`, "###") ?? "";
-    const section = sectionOf("docs/reference/api.md", path) + lowerLevel;
+    const section = sectionOf("docs/reference/api.md", path);
     assert.ok(exports.length > 0, path);
     for (const name of exports)
-      assert.ok(new RegExp(`^(\\| |Deprecated.*)\`${name}[(\`]`, "m").test(section), `${path}: ${name}`);
+      assert.ok(new RegExp(`^\\| \`${name}[(\`]`, "m").test(section), `${path}: ${name}`);
   }
 });
 

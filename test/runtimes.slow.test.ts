@@ -23,23 +23,28 @@ const code = `
   import { once } from "node:events";
   import { createServer } from "node:net";
   import pg from "pg";
-  import { createAdmin, createInbox, postgres } from "transactional-inbox";
-  import { httpReceiver } from "transactional-inbox/http";
-  import { createRelay, sent } from "transactional-inbox/relay";
+  import { createAdmin, defineConsumer, sent } from "transactional-inbox";
   const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-  const store = postgres(pool);
-  const inbox = createInbox({ store, consumer: "shop", retry: { maxAttempts: 1 } });
   const seen = {};
-
-  const receiver = httpReceiver({
-    inbox,
-    identity: "github",
-    verify: { scheme: "github", secret: "secret" },
-    async handler({ id }, { tx, outbox }) {
-      await tx.query("update account set balance = balance + 5");
-      outbox.send({ destination: "mail", json: { id } });
+  const shop = defineConsumer({
+    name: "shop",
+    pool,
+    retry: { maxAttempts: 1 },
+    routes: {
+      github: {
+        format: "github",
+        webhook: { verify: { scheme: "github", secret: "secret" } },
+        async handler({ id }, { tx, outbox }) {
+          await tx.query("update account set balance = balance + 5");
+          outbox.send({ destination: "mail", json: { id } });
+        },
+      },
+      calls: { handler: async () => void (await fetch(url)) },
     },
+    destinations: { mail: { deliver: mail, retry: { maxAttempts: 1, delayMs: 10 } } },
   });
+
+  const receiver = shop.route("github").fetch;
   const listening = { hostname: "127.0.0.1", port: 0 };
   const server = globalThis.Bun?.serve({ ...listening, fetch: receiver }) ?? Deno.serve({ ...listening, onListen() {} }, receiver);
   const post = async (secret) => {
@@ -49,13 +54,12 @@ const code = `
     await response.text();
     return response.status;
   };
-  const work = receiver.work();
   seen.webhooks = [await post("secret"), await post("secret"), await post("wrong")];
 
   const cutting = createServer((socket) => socket.once("data", () => socket.destroy())).listen(0, "127.0.0.1");
   await once(cutting, "listening");
   const url = "http://127.0.0.1:" + cutting.address().port;
-  const call = async (id) => (await inbox.process({ producer: "shop", id, payload: "{}" }, async () => void (await fetch(url)))).outcome;
+  const call = async (id) => (await shop.route("calls").process({ producer: "shop", id, payload: "{}" })).outcome;
   seen.cut = await call("cut");
   await new Promise((resolve) => cutting.close(resolve));
   seen.refused = await call("refused");
@@ -67,15 +71,13 @@ const code = `
     third.resolve();
     return sent();
   }
-  const relay = createRelay({ store, destinations: { mail: { deliver: mail, retry: { maxAttempts: 1, delayMs: 10 } } } });
-  await relay.start();
+  const service = await shop.start({ port: false, signals: false });
   await third.promise;
-  await relay.stop();
 
-  seen.quarantined = await createAdmin({ store }).countQuarantine();
+  seen.quarantined = await createAdmin({ store: await shop.store() }).countQuarantine();
   seen.balance = (await pool.query("select balance from account")).rows[0].balance;
   await (server.stop?.() ?? server.shutdown());
-  await work.stop();
+  await service.stop();
   await pool.end();
   console.log(JSON.stringify(seen));`;
 

@@ -6,46 +6,49 @@ import { generatePrismaClient } from "./orm/prisma-client.ts";
 import { compileErrors, errorsOfEach } from "./support/compile-examples.ts";
 
 const handlerFile = (orm: string, use: string): string => `
-import { byType, createInbox, type DbOf, type HandlerContext, type MessageHandler, type OrmHandler, type Source, type Store } from "transactional-inbox";
-import { httpReceiver } from "transactional-inbox/http";
+import { byType, defineConsumer, type DbOf, type HandlerContext, type RouteHandler } from "transactional-inbox";
 import { z } from "zod";
-declare const orm: ${orm}, store: Store, source: Source;
+declare const orm: ${orm}, pool: import("pg").Pool;
+const Paid = z.object({ cents: z.number() });
 
-const plain: OrmHandler<typeof orm> = async (_, { db }) => {
+const plain: RouteHandler<unknown, typeof orm> = async (_, { db }) => {
   await ${use};
   // @ts-expect-error
   db.nothing();
 };
-const withData: OrmHandler<typeof orm, { cents: number }> = async ({ data }, { db }) => void [data.cents.toFixed(), ${use}];
-const withContext = async (_: unknown, { db }: HandlerContext<DbOf<typeof orm>>) => void ${use};
-const routed: OrmHandler<typeof orm> = byType(
+const withData: RouteHandler<typeof Paid, typeof orm> = async ({ data }, { db }) => void [data.cents.toFixed(), ${use}];
+const withContext = async (_: unknown, { db }: Pick<HandlerContext<DbOf<typeof orm>>, "db">) => void ${use};
+const routed: RouteHandler<unknown, typeof orm> = byType(
   {
-    paid: { schema: z.object({ cents: z.number() }), handle: withData },
-    refunded: { schema: z.object({ why: z.string() }), handle: ({ data }, { db }) => void [data.why.trim(), ${use}] },
+    paid: { validate: Paid, handler: withData },
+    refunded: { validate: z.object({ why: z.string() }), handler: ({ data }, { db }) => void [data.why.trim(), ${use}] },
     closed: plain,
   },
   { others: "ignore" },
 );
-const mismatched: OrmHandler<typeof orm> = byType(
+const mismatched: RouteHandler<unknown, typeof orm> = byType(
   // @ts-expect-error
-  { paid: { schema: z.object({ cents: z.string() }), handle: withData } },
+  { paid: { validate: z.object({ cents: z.string() }), handler: withData } },
   { others: "ignore" },
 );
 
-const inbox = createInbox({ store, consumer: "shop", orm });
-for (const handler of [plain, withContext, routed]) {
-  inbox.run(source, handler);
-  void inbox.process({ producer: "shop", id: "1", json: { cents: 5 } }, handler);
-  httpReceiver({ inbox, identity: "cloudevents", handler });
-}
-declare const untyped: MessageHandler, counting: OrmHandler<typeof orm, unknown, number>;
-httpReceiver({ inbox, identity: "cloudevents", handler: untyped });
-httpReceiver({ inbox, identity: "cloudevents", handler: counting });
-httpReceiver({ inbox, identity: "cloudevents", handler: (_, { request }) => new Response(request.url) });
+const webhook = { verify: false } as const;
+defineConsumer({
+  name: "shop",
+  pool,
+  orm: () => orm,
+  routes: {
+    plain: { handler: plain },
+    withContext: { handler: withContext },
+    routed: { webhook, format: "cloudevents", handler: routed },
+    withData: { validate: Paid, handler: withData },
+    answering: { webhook, format: "cloudevents", handler: (_, { request }) => new Response(request?.url) },
+  },
+});
 // @ts-expect-error
-createInbox({ store, consumer: "shop" }).run(source, plain);`;
+defineConsumer({ name: "shop", pool, routes: { plain: { handler: plain } } });`;
 
-test("a handler in its own file has the db of each ORM, and fits run, process, byType and a receiver", async () => {
+test("a handler in its own file has the db of each ORM, and fits a route, byType and a webhook", async () => {
   const files = [
     handlerFile(`import("../${await generatePrismaClient()}").PrismaClient`, "db.account.findMany()"),
     handlerFile('import("drizzle-orm/node-postgres").NodePgDatabase', 'db.execute("select 1")'),
@@ -68,86 +71,64 @@ test("a handler in its own file has the db of Prisma 8", async () => {
   assert.deepEqual(compileErrors([file], await installPrisma8()), []);
 });
 
-const sender = `
-import { createOutbox, type HandlerContext, type Store } from "transactional-inbox";
-import { createRelay, httpDestination, sent, type Effect } from "transactional-inbox/relay";
-declare const store: Store, { outbox }: HandlerContext;
-const own = createOutbox({ store, producer: "shop" });
-const http = httpDestination({ url: "http://localhost/" });`;
-
-test("declared destinations type what is sent and what the relay gets", () => {
-  const file = `${sender}
-interface Mail { readonly to: string; readonly at?: Date; readonly lines?: readonly { at: Date }[] }
-declare module "transactional-inbox" {
-  interface Destinations { email: Mail; erp: { order: number }; files: unknown }
-}
-outbox.send({ destination: "email", json: { to: "a", at: new Date() }, key: "a" });
-outbox.send({ destination: "files", payload: "text" });
-void own.sendAll({}, [{ id: "1", destination: "erp", json: { order: 1 } }]);
-// @ts-expect-error
-outbox.send({ destination: "emial", json: { to: "a" } });
-// @ts-expect-error
-outbox.send({ destination: "email", json: { order: 1 } });
-// @ts-expect-error
-outbox.send({ destination: "email", payload: "text" });
-// @ts-expect-error
-void own.send({}, { id: "1", destination: "emial", json: { to: "a" } });
-// @ts-expect-error
-void own.send({}, { destination: "email", json: { to: "a" } });
-
-const sendMail = (effect: Effect<Mail>): string | undefined => effect.json().at ?? effect.json().lines?.[0]?.at;
-const anyEffect = (effect: Effect) => effect.id;
-createRelay({ store, destinations: { email: (effect) => effect.json().to.trim(), erp: http } });
-createRelay({ store, destinations: { email: sendMail, erp: anyEffect } });
-createRelay({ store, destinations: { erp: { deliver: async (effect) => sent(effect.json().order.toFixed()) } } });
-// @ts-expect-error
-createRelay({ store, destinations: { emial: http } });
-// @ts-expect-error
-createRelay({ store, destinations: { erp: sendMail } });
-// @ts-expect-error
-createRelay({ store, destinations: { email: (effect) => effect.json().at?.getTime() } });`;
-  assert.deepEqual(compileErrors([file]), []);
-});
-
-test("without declared destinations, any name compiles and the payload is unknown", () => {
-  const file = `${sender}
-declare const name: string;
-outbox.send({ destination: name, json: { to: "a" } });
-createRelay({ store, destinations: { [name]: http, email: (effect) => effect.json() as { to: string } } });
-// @ts-expect-error
-createRelay({ store, destinations: { email: (effect) => effect.json().to } });`;
-  assert.deepEqual(compileErrors([file]), []);
-});
-
-test("a mock or wrapper with only the methods of 0.3.0 compiles, and so does a call of the newer ones", () => {
+test("the schemas of destinations type what is sent and what a destination gets", () => {
   const file = `
-import { createOutbox, type Admin, type HandlerContext, type HandlerOutbox, type MessageHandler, type Message, type Outbox, type Store } from "transactional-inbox";
-declare const store: Store, message: Message, context: HandlerContext, admin: Admin, oldAdmin: Omit<Admin, "cancel" | "keptBy">;
-const target = { destination: "email", id: "reminder" };
-const handler: MessageHandler = async (_, { outbox }) => {
-  if ((await outbox.cancel(target)) === "cancelled") await outbox.replace({ ...target, json: {} });
-  // @ts-expect-error
-  await outbox.cancel({ id: 1 });
-  // @ts-expect-error
-  if ((await outbox.cancel(target)) === "canceled") return;
-};
-class Recording implements HandlerOutbox {
-  send(): string { return "id"; }
-}
-void handler(message, { ...context, outbox: { send: () => "id" } });
-void handler(message, { ...context, outbox: new Recording() });
-void handler(message, { ...context, outbox: { send: () => "id", cancel: async ({ id }) => (id ? "cancelled" : "unknown") } });
-let own: Outbox = createOutbox({ store, producer: "shop" });
-own = { send: own.send, sendAll: own.sendAll };
-void own.cancel({}, target);
-const wrapped: Admin = oldAdmin;
-void admin.cancel({ ...target, producer: "shop" }, { by: "me", why: "paid" });`;
+import { defineConsumer, sent } from "transactional-inbox";
+import { httpDestination, type Effect } from "transactional-inbox/relay";
+import { z } from "zod";
+declare const pool: import("pg").Pool;
+const Mail = z.object({ to: z.string(), at: z.date().optional() });
+const Order = z.object({ order: z.number() });
+const sendMail = (effect: Effect<z.input<typeof Mail>>) => sent(effect.json().at?.trim());
+const anyEffect = (effect: Effect) => sent(effect.id);
+
+const shop = defineConsumer({
+  name: "shop",
+  pool,
+  destinations: {
+    email: { validate: Mail, deliver: sendMail },
+    erp: { validate: Order, deliver: async (effect) => sent(effect.json().order.toFixed()) },
+    audit: { validate: Order, deliver: anyEffect },
+    files: { via: () => httpDestination({ url: "http://localhost/" }) },
+  },
+  routes: {
+    orders: {
+      async handler(_, { outbox }) {
+        outbox.send({ destination: "email", json: { to: "a", at: new Date() }, key: "a" });
+        outbox.send({ destination: "files", payload: "text" });
+        // @ts-expect-error
+        outbox.send({ destination: "emial", json: { to: "a" } });
+        // @ts-expect-error
+        outbox.send({ destination: "email", json: { order: 1 } });
+        // @ts-expect-error
+        outbox.send({ destination: "email", payload: "text" });
+        const target = { destination: "email", id: "reminder" } as const;
+        if ((await outbox.cancel(target)) === "cancelled") await outbox.replace({ ...target, json: { to: "a" } });
+        // @ts-expect-error
+        await outbox.cancel({ id: 1 });
+        // @ts-expect-error
+        if ((await outbox.cancel(target)) === "canceled") return;
+      },
+    },
+  },
+});
+void shop.outbox.sendAll({}, [{ id: "1", destination: "erp", json: { order: 1 } }]);
+// @ts-expect-error
+void shop.outbox.send({}, { id: "1", destination: "emial", json: { to: "a" } });
+// @ts-expect-error
+void shop.outbox.send({}, { destination: "email", json: { to: "a" } });
+// @ts-expect-error
+defineConsumer({ name: "shop", pool, destinations: { erp: { validate: Order, deliver: sendMail } } });
+// @ts-expect-error
+defineConsumer({ name: "shop", pool, destinations: { email: { validate: Mail, deliver: (effect) => sent(effect.json().at?.getTime()) } } });
+// @ts-expect-error
+defineConsumer({ name: "shop", pool, destinations: { email: { deliver: (effect) => sent(effect.json().to) } } });`;
   assert.deepEqual(compileErrors([file]), []);
 });
 
-const lowerLevel = `
-import { createInbox, postgres, type Inbox, type JsonMessageInput, type Route, type SchemaStores, type Store } from "transactional-inbox";
-declare const inbox: Inbox, route: Route, store: Store;`;
+const head = `
+import { postgres, type JsonMessageInput, type Route, type SchemaStores, type Store } from "transactional-inbox";
+declare const route: Route;`;
 
 test("the error for a URL in place of a pool, or for a message without a producer, says what is wrong", () => {
   const url = /takes a pool, not a URL/;
@@ -158,19 +139,15 @@ test("the error for a URL in place of a pool, or for a message without a produce
     ['postgres(process.env["DATABASE_URL"]!, { schema: ({ tenant }) => tenant })', url],
     ['route.process({ id: "1", json: {} })', producer],
     ['route.accept({ id: "1", payload: "text" })', producer],
-    ['inbox.process({ id: "1", json: {} }, () => {})', producer],
-    ['inbox.processBatch([{ id: "1", key: "a", type: "paid", json: {} }], () => {})', producer],
-    ['inbox.accept({ id: "1", json: {} })', producer],
+    ['route.processBatch([{ id: "1", key: "a", type: "paid", json: {} }])', producer],
+    ['route.processInTransaction({}, { id: "1", json: {} }, () => {})', producer],
   ] as const;
-  const errors = errorsOfEach(cases.map(([call]) => `${lowerLevel} void ${call};`));
+  const errors = errorsOfEach(cases.map(([call]) => `${head} void ${call};`));
   cases.forEach(([call, expected], i) => assert.match(errors[i]!.join(), expected, call));
 });
 
-test("a program compiles that reads, copies or mocks an internal member, or gives postgres a pool of any type", () => {
-  const file = `${lowerLevel}
-void [inbox.answers.keep, inbox.log.repeated, store.sealer, store.driver.pool, store.connect, store.holds];
-const spied: Inbox = { ...inbox, accept: inbox.accept }, copied: Store = { ...store };
-class Wrapper implements Pick<Inbox, "answers" | "log"> { answers = inbox.answers; log = inbox.log; }
+test("a program compiles that gives postgres a pool of any type", () => {
+  const file = `${head}
 declare const message: JsonMessageInput, unknown: unknown, any: any, either: string | import("pg").Pool;
 void route.process(message);
 const generic = <Pool,>(pool: Pool): Store => postgres(pool);
