@@ -94,8 +94,6 @@ const final = {
   "already-applied":
     "A message with this id is already applied. Discard the entry, or repair it under another id.",
   "already-waiting": "Another payload with this id is waiting to be handled. Decide when that one is done.",
-  "already-pending": "The name of already-waiting in the deprecated createQuarantine.",
-  "import-refused": "A line of an imported file is not an exported entry. The message names the line.",
   "decision-needs":
     "Something is missing for this decision: who, why, an id, or a payload. The message says what.",
   "sent-refused":
