@@ -16,7 +16,7 @@ import { historySource, type HistoryPart } from "../operate/replay/history-sourc
 import type { ReplayTarget } from "../operate/replay/policy.ts";
 import type { ReplaySource } from "../operate/replay/replay-source.ts";
 import { unknownType } from "../operate/show-history.ts";
-import { checkNames } from "../options/known-options.ts";
+import { anything, checkOptions, mustBe } from "../options/option-rules.ts";
 import { historySources, type HistoryFilter } from "../store/history/find-history.ts";
 import type { Home } from "../store/many-schemas/home.ts";
 import { lineageOf } from "../store/replay/find-decisions.ts";
@@ -144,19 +144,20 @@ export async function historyFor(
   return { ...historySource([`history:${target.of}`, ...limits.filter(Boolean)].join(" "), read), until };
 }
 
+const aTime = mustBe("a date from 1970 on", (value) => value instanceof Date && value.getTime() >= 0);
+
 /** Throws `invalid-option`. */
 export function checkedRange(given: FromHistory): HistoryRange {
-  checkNames("source.", given, { history: true });
+  checkOptions("source.", given, { history: anything });
   const range = given.history === true ? {} : given.history;
   if (typeof range !== "object" || range === null)
     refuseOption("source.history must be true, or { from, until, type }", range);
-  checkNames("source.history.", range, { from: true, until: true, type: true });
-  const { from, until, type } = range;
-  for (const time of [from, until])
-    if (time !== undefined && !(time instanceof Date && time.getTime() >= 0))
-      refuseOption("A time of the history must be a date from 1970 on", time);
-  if (type !== undefined && (typeof type !== "string" || type === ""))
-    refuseOption("The type must be a text that is not empty", type);
+  checkOptions<HistoryRange>("source.history.", range, {
+    from: aTime,
+    until: aTime,
+    type: mustBe("a text that is not empty", (value) => typeof value === "string" && value !== ""),
+  });
+  const { from, until } = range;
   if (from && until && from >= until) throw invalidOption("The start of the range must be before its end.");
   return range;
 }

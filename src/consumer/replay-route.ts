@@ -9,11 +9,21 @@ import { ReplayCounter } from "../operate/replay/replay-counts.ts";
 import type { ReplaySource } from "../operate/replay/replay-source.ts";
 import { replay, type Replay, type ReplayOptions } from "../operate/replay/replay.ts";
 import { storedBodies } from "../operate/replay/stored-bodies.ts";
-import { checkNames } from "../options/known-options.ts";
+import {
+  aFlag,
+  aFunction,
+  anything,
+  aText,
+  aWholeNumber,
+  checkOptions,
+  mustBe,
+  required,
+  type OptionRules,
+} from "../options/option-rules.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { readSources } from "../store/queue/read-bodies.ts";
 import { historyFor, type FromHistory, type RouteInSchema } from "./replay-history.ts";
-import { openPartsOf, type Consumer } from "./define-consumer.ts";
+import { isConsumer, openPartsOf, type Consumer } from "./define-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
 import type { ForSource } from "./route-definition.ts";
 import { openRouteOf } from "./route.ts";
@@ -61,16 +71,16 @@ export interface RouteReplayOptions<Name extends string = string>
   readonly allowSameHandler?: boolean | undefined;
 }
 
-const commonNames = {
-  consumer: true,
-  route: true,
-  schema: true,
-  policy: true,
-  source: true,
-  allowDoubts: true,
-  allowMissingSchema: true,
-  allowMissingTenant: true,
-} as const;
+const commonRules: OptionRules<Omit<RouteReplayPlanOptions, "onWarning">> = {
+  consumer: required(mustBe("a consumer that defineConsumer has made", isConsumer)),
+  route: anything,
+  schema: aText,
+  policy: anything,
+  source: anything,
+  allowDoubts: aFlag,
+  allowMissingSchema: aFlag,
+  allowMissingTenant: aFlag,
+};
 
 /** What `planReplay` and `replay` need, taken from the route. */
 export interface OpenReplay {
@@ -146,23 +156,23 @@ export async function openReplay(
 
 /** `planReplay` for a declared consumer. */
 export async function planRoute(given: RouteReplayPlanOptions): Promise<ReplayPlan> {
-  checkNames("", given, { ...commonNames, onWarning: true });
+  checkOptions("planReplay: ", given, { ...commonRules, onWarning: aFunction });
   const { options, warn } = await openReplay(given);
   return planReplay({ ...options, onWarning: warn });
 }
 
 /** `replay` for a declared consumer. */
 export function replayRoute(given: RouteReplayOptions): Replay {
-  const { by, why, messagesPerSecond, fromStart } = given;
-  checkNames("", given, {
-    ...commonNames,
-    handler: true,
-    allowSameHandler: true,
-    by: true,
-    why: true,
-    messagesPerSecond: true,
-    fromStart: true,
+  checkOptions("replay: ", given, {
+    ...commonRules,
+    handler: anything,
+    allowSameHandler: aFlag,
+    by: anything,
+    why: anything,
+    messagesPerSecond: aWholeNumber(1, 1_000_000),
+    fromStart: aFlag,
   });
+  const { by, why, messagesPerSecond, fromStart } = given;
   let running: Replay | undefined;
   const starting = openToRun(given).then(
     ({ options }) => (running = replay({ ...options, by, why, messagesPerSecond, fromStart })),
@@ -217,6 +227,7 @@ async function storedFor(
     throw invalidOption(
       'source must be a function such as (route) => replayFile({ ...route, from }), { history: true } or { stored: "archive" }.',
     );
+  checkOptions("source.", given, { stored: aText, quarantined: aFlag });
   const range = { consumer: given.stored, quarantined: given.quarantined };
   const found = [...(await readSources(store, range)), ...(home ? await readSources(home.store, range) : [])];
   const stray = found.find((source) => !routes.some(({ names }) => names.includes(source)));

@@ -1,7 +1,6 @@
 import { hasCode } from "../errors.ts";
-import { checkNames } from "../options/known-options.ts";
+import { aFunction, anything, aWholeNumber, checkOptions } from "../options/option-rules.ts";
 import { launcher } from "../message/printed-command.ts";
-import { wholeNumber } from "../options/whole-number.ts";
 import { checkStore } from "../store/check-store.ts";
 import { checkDefinitions } from "../store/doctor/lost-definitions.ts";
 import { findLoss } from "../store/schema/check-schema.ts";
@@ -35,9 +34,8 @@ export interface DoctorOptions {
  */
 export async function doctor(store: Store, options: DoctorOptions = {}): Promise<readonly Finding[]> {
   checkStore(store);
-  checkNames("doctor: ", options, { stuckAfterMs: true, now: true, oldMs: true });
-  const { now = Date.now, oldMs = 3_600_000 } = options;
-  const afterMs = wholeNumber("stuckAfterMs", options.stuckAfterMs, stuckAfterMs, 0, 1e12);
+  checkOptions("doctor: ", options, { stuckAfterMs: aWholeNumber(0, 1e12), now: aFunction, oldMs: anything });
+  const { stuckAfterMs: afterMs = stuckAfterMs, now = Date.now, oldMs = 3_600_000 } = options;
   const connection = await store.connect().catch(async (error: unknown) => {
     // The store calls a function when it connects.
     if (hasCode(error, "42883"))

@@ -1,54 +1,66 @@
-// The fields of what `Admin` takes. A misspelt part of a filter would match more than was meant.
-import { invalidOption } from "../errors.ts";
-import { checkNames, type OptionNames } from "../options/known-options.ts";
-import { wholeNumber } from "../options/whole-number.ts";
+// The rules of what `Admin` takes. A misspelt part of a filter would match more than was meant.
+import {
+  aFlag,
+  anyOf,
+  aText,
+  aWholeNumber,
+  mustBe,
+  type OptionRules,
+  type Rule,
+} from "../options/option-rules.ts";
 import type { QuarantineFilter } from "../store/quarantine/quarantine-filter.ts";
 import type { WaitingFilter } from "../store/queue/list-waiting.ts";
 import type { QueueFilter } from "../store/queue/queue-name.ts";
-import type { RepairInput } from "./repair-message.ts";
 
-export const queueFields = { consumer: true, destination: true } as const;
+export const aDate: Rule = mustBe(
+  "a valid Date",
+  (value) => value instanceof Date && !Number.isNaN(value.getTime()),
+);
 
-export const pageFields = { after: true, limit: true } as const;
+const upTo =
+  (least: number, most: number): Rule =>
+  (value, field) => {
+    if (value !== Infinity) aWholeNumber(least, most)(value, field);
+  };
 
-export const messageFields = { tenant: true, producer: true, key: true, type: true } as const;
+/** How long a search may take, in milliseconds, or `Infinity`. */
+export const aSearchTime: Rule = upTo(0, 1e9);
 
-const filterFields = { ...queueFields, ...messageFields, messageId: true, route: true, code: true } as const;
+export const queueFields: OptionRules<QueueFilter> = { consumer: aText, destination: aText };
 
-export const waitingFields: OptionNames<WaitingFilter> = { ...filterFields, state: true };
+/** A list cuts a limit that is too large. */
+export const pageFields: Record<"after" | "limit", Rule> = {
+  after: aText,
+  limit: upTo(1, Number.MAX_SAFE_INTEGER),
+};
 
-export const quarantineFields: OptionNames<QuarantineFilter> = {
+/** For a decision about all that match. */
+export const limitFields: Record<"atMost" | "dryRun", Rule> = {
+  atMost: aWholeNumber(0, 1e12),
+  dryRun: aFlag,
+};
+
+export const timeFields: Record<"since" | "until", Rule> = { since: aDate, until: aDate };
+
+export const messageFields: Record<"tenant" | "producer" | "messageId" | "key" | "type", Rule> = {
+  tenant: aText,
+  producer: aText,
+  messageId: aText,
+  key: aText,
+  type: aText,
+};
+
+const filterFields = { ...queueFields, ...messageFields, route: aText, code: aText };
+
+export const waitingFields: OptionRules<WaitingFilter> = {
   ...filterFields,
-  group: true,
-  since: true,
-  until: true,
-  text: true,
-  status: true,
+  state: anyOf("ready", "scheduled", "behind"),
 };
 
-export const repairFields: OptionNames<RepairInput> = {
-  ...messageFields,
-  payload: true,
-  id: true,
-  idFrom: true,
-  headers: true,
-  notArrived: true,
+export const quarantineFields: OptionRules<QuarantineFilter> = {
+  ...filterFields,
+  ...timeFields,
+  group: aText,
+  text: aText,
+  status: anyOf("open", "retried", "repaired", "discarded", "all"),
 };
-
-/** Throws `invalid-option` if options ask for a dry run that the call would not see, because it deletes for good. */
-export function refuseUnseenDryRun(options: object, advice: string): void {
-  const [name] =
-    Object.entries(options).find(([one, value]) => /^dry[-_]?run$/i.test(one) && value === true) ?? [];
-  if (name !== undefined)
-    throw invalidOption(`There is no option ${name}, so nothing was deleted. ${advice}`);
-}
-
-/** Checks the names in a filter of the quarantine. */
-export const checkedFilter = (filter: QuarantineFilter): QuarantineFilter =>
-  checkNames("filter.", filter, quarantineFields);
-
-/** Checks the options of a purge, and returns the age that they name. */
-export function checkedAge(options: { readonly decidedBeforeMs: number } & QueueFilter): number {
-  const { decidedBeforeMs } = checkNames("purge: ", options, { ...queueFields, decidedBeforeMs: true });
-  return wholeNumber("decidedBeforeMs", decidedBeforeMs, Number.NaN, 0, Number.MAX_SAFE_INTEGER);
-}

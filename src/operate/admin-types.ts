@@ -115,8 +115,7 @@ export interface Admin extends AdminAdditions {
    * What is stored and not processed yet, in order.
    *
    * @remarks
-   * `listWaiting` and `countWaiting` ignore `text`, `since` and `until`, with a warning. `searchWaiting` and `retryNow` take
-   * these filters.
+   * `listWaiting` and `countWaiting` reject `text`, `since` and `until`. `searchWaiting` and `retryNow` take these filters.
    */
   listWaiting(options?: WaitingListOptions): Promise<readonly WaitingRow[]>;
   /** How many waiting messages and effects match. */

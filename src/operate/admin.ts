@@ -7,25 +7,26 @@ import { findEntry, type QuarantineEntry } from "../store/quarantine/find-entry.
 import { countQuarantine, groupQuarantine, listQuarantine } from "../store/quarantine/list-quarantine.ts";
 import { mayHaveArrived } from "../store/quarantine/may-have-arrived.ts";
 import { countPurgeable, purge, recordPurge } from "../store/quarantine/purge.ts";
+import type { QuarantineFilter } from "../store/quarantine/quarantine-filter.ts";
 import { repair, type Repair } from "../store/quarantine/repair.ts";
 import { countWaiting, listWaiting } from "../store/queue/list-waiting.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { erase } from "../store/retention/erase.ts";
-import { countOlder, setWindow } from "../store/retention/set-window.ts";
+import { countOlder, setWindow, type RetentionScope } from "../store/retention/set-window.ts";
 import { retireSource } from "../store/sources/retire-source.ts";
-import { findStuck, stuckAfterMs } from "../store/stuck/stuck.ts";
-import { wholeNumber } from "../options/whole-number.ts";
+import { findStuck } from "../store/stuck/stuck.ts";
 import {
-  checkedAge,
-  checkedFilter,
-  pageFields,
-  quarantineFields,
-  queueFields,
-  refuseUnseenDryRun,
-  repairFields,
-  waitingFields,
-} from "./admin-fields.ts";
+  aFlag,
+  aFunction,
+  anything,
+  aText,
+  aWholeNumber,
+  checkOptions,
+  mustBe,
+  required,
+} from "../options/option-rules.ts";
+import { pageFields, quarantineFields, queueFields, waitingFields } from "./admin-fields.ts";
 import { cancelAndRecord } from "./cancel-effect.ts";
 import { cancelMatching } from "./cancel-matching.ts";
 import { checkedDecider } from "./decider.ts";
@@ -35,7 +36,14 @@ import { find } from "./find.ts";
 import { giveUp } from "./give-up.ts";
 import { createRedaction } from "./redact.ts";
 import { retentionStatus } from "./retention/retention-status.ts";
-import { bodyOf, repairOf, triedMessage, type RepairChecks, type RepairInput } from "./repair-message.ts";
+import {
+  bodyOf,
+  repairOf,
+  repairRules,
+  triedMessage,
+  type RepairChecks,
+  type RepairInput,
+} from "./repair-message.ts";
 import { retryMatching } from "./retry-matching.ts";
 import { searchWaiting } from "./search-waiting.ts";
 import { showEntry, showRepair } from "./show-entry.ts";
@@ -44,12 +52,11 @@ import { listHistory, type HistoryListOptions } from "./show-history.ts";
 import { consumerStates } from "../store/consumer-states.ts";
 import { setPause } from "./pause-consumer.ts";
 import { listPausedParts } from "../store/queue/part-pauses.ts";
-import { checkNames } from "../options/known-options.ts";
 import { routeStatus } from "../store/queue/route-status.ts";
 import { refuseRetryOfRepaired } from "../store/many-schemas/other-repairs.ts";
 import { hidingStore } from "./hiding-store.ts";
 import { declaredIdentity, keptByDecoded, namingEncoded } from "./stored-identity.ts";
-import type { Admin, AdminOptions } from "./admin-types.ts";
+import type { Admin, AdminOptions, PurgeOptions } from "./admin-types.ts";
 
 /** Returns the operations of the command line as functions. Throws `invalid-option` if `redact` contains something that is not a JSON pointer. */
 export const createAdmin = (options: AdminOptions): Admin => adminWith(options, undefined);
@@ -60,12 +67,12 @@ export function adminWith(
   checksOf: ((entry: QuarantineEntry) => Promise<RepairChecks>) | undefined,
 ): Admin {
   noteAdmin();
-  checkNames("createAdmin: ", options, {
-    store: true,
-    payloadSchema: true,
-    handler: true,
-    redact: true,
-    redactHeaders: true,
+  checkOptions("createAdmin: ", options, {
+    store: anything,
+    payloadSchema: anything,
+    handler: anything,
+    redact: anything,
+    redactHeaders: mustBe("a list of names", Array.isArray),
   });
   const { store: whole, payloadSchema, handler, ...hidden } = options;
   const checks = { payloadSchema, handler };
@@ -80,7 +87,8 @@ export function adminWith(
   }
 
   function restored(entry: QuarantineEntry, changes: RepairInput): RepairInput {
-    const { payload } = checkNames("repair: ", changes, repairFields);
+    checkOptions("repair: ", changes, repairRules);
+    const { payload } = changes;
     if (payload === undefined || payload === null) return changes;
     return { ...changes, payload: redaction.restore(payload, bodyOf(entry).payload) };
   }
@@ -103,26 +111,34 @@ export function adminWith(
     routes: () => routeStatus(store),
     consumers: () => consumerStates(store),
     async stuck(options = {}) {
-      const { afterMs } = checkNames("stuck: ", options, { afterMs: true });
-      return findStuck(store, wholeNumber("afterMs", afterMs, stuckAfterMs, 0, 1e12));
+      checkOptions("stuck: ", options, { afterMs: aWholeNumber(0, 1e12) });
+      return findStuck(store, options.afterMs);
     },
     pause: (what, decider) => setPause(store, { kind: "pause", what }, decider),
     resume: (what, decider) => setPause(store, { kind: "resume", what }, decider),
     pausedParts: () => listPausedParts(store),
-    explain: (request) =>
-      explain(
-        store,
-        checkNames("explain: ", request, { ...queueFields, id: true, tenant: true, producer: true }),
-        redaction,
-      ),
+    async explain(request) {
+      checkOptions("explain: ", request, {
+        ...queueFields,
+        id: required(aText),
+        tenant: aText,
+        producer: aText,
+      });
+      return explain(store, request, redaction);
+    },
     find: async (text) => (await find(store, redaction, text)).found,
     listHistory: (options: HistoryListOptions<string> = {}) => listHistory<never>(store, redaction, options),
 
-    listWaiting: (options = {}) =>
-      listWaiting(store, checkNames("filter.", options, { ...waitingFields, ...pageFields })),
+    async listWaiting(options = {}) {
+      checkOptions("filter.", options, { ...waitingFields, ...pageFields });
+      return listWaiting(store, options);
+    },
     searchWaiting: (options = {}) => searchWaiting({ store, redaction }, options),
-    countWaiting: (filter = {}) => countWaiting(store, checkNames("filter.", filter, waitingFields)),
-    cancel: (effect, decider) => cancelAndRecord(store, effect, checkedDecider(decider)),
+    async countWaiting(filter = {}) {
+      checkOptions("filter.", filter, waitingFields);
+      return countWaiting(store, filter);
+    },
+    cancel: async (effect, decider) => cancelAndRecord(store, effect, checkedDecider(decider)),
     resend: (filter, decider, options) => resend(store, { filter, options }, decider),
     cancelMatching: (search, decider, options) =>
       cancelMatching({ store, redaction }, { search, options }, decider),
@@ -133,22 +149,26 @@ export function adminWith(
       return retryMatching({ store, redaction }, filter, checked);
     },
 
-    listQuarantine: (options = {}) =>
-      listQuarantine(store, checkNames("filter.", options, { ...quarantineFields, ...pageFields })),
-    groupQuarantine: (filter = {}, limit = 100) => groupQuarantine(store, checkedFilter(filter), limit),
-    countQuarantine: (filter = {}, decision) => countQuarantine(store, checkedFilter(filter), decision),
+    async listQuarantine(options = {}) {
+      checkOptions("filter.", options, { ...quarantineFields, ...pageFields });
+      return listQuarantine(store, options);
+    },
+    groupQuarantine: async (filter = {}, limit = 100) => groupQuarantine(store, checkedFilter(filter), limit),
+    countQuarantine: async (filter = {}, decision) => countQuarantine(store, checkedFilter(filter), decision),
     async show(id) {
       const entry = await findEntry(store, id);
       return entry && showEntry(redaction, entry);
     },
-    entry: (id) => findEntry(whole, id),
+    entry: async (id) => findEntry(whole, id),
 
     async decide(kind, id, decider) {
       const who = checkedDecider(decider);
       if (kind === "retry") await refuseRetryOfRepaired(store, { ids: [id] });
       return decide(store, kind, id, who);
     },
-    async decideMany(kind, filter, { expected, ...decider }, { onProgress, signal } = {}) {
+    async decideMany(kind, filter, { expected, ...decider }, options = {}) {
+      checkOptions("decideMany: ", options, { onProgress: aFunction, signal: anything });
+      const { onProgress, signal } = options;
       const [chosen, who] = [checkedFilter(filter), checkedDecider(decider)];
       if (kind === "retry") await refuseRetryOfRepaired(store, chosen);
       const { id } = await decideMany(store, kind, chosen, who, expected);
@@ -171,11 +191,10 @@ export function adminWith(
       const entry = await openEntry(id);
       return triedMessage(entry, restored(entry, changes), await checksOf?.(entry));
     },
-    decisions: (limit = 100) => listDecisions(store, limit),
+    decisions: async (limit = 100) => listDecisions(store, limit),
 
-    countPurgeable: (options) => countPurgeable(store, checkedAge(options), queueOf(options)),
+    countPurgeable: async (options) => countPurgeable(store, checkedAge(options), queueOf(options)),
     async purge(options, decider, signal) {
-      refuseUnseenDryRun(options, "Call countPurgeable instead.");
       const ageMs = checkedAge(options);
       const queue = queueOf(options);
       const checked = checkedDecider(decider);
@@ -194,10 +213,10 @@ export function adminWith(
 
     retention: () => retentionStatus(store),
     async setWindow(scope, windowMs, decider) {
-      if (windowMs !== "forever") wholeNumber("windowMs", windowMs, windowMs, 1, 3_155_760_000_000);
-      await setWindow(store, scope, windowMs, checkedDecider(decider));
+      if (windowMs !== "forever") aWholeNumber(1, 3_155_760_000_000)(windowMs, "windowMs");
+      await setWindow(store, checkedScope(scope), windowMs, checkedDecider(decider));
     },
-    countOlder: (scope, windowMs) => countOlder(store, scope, windowMs),
+    countOlder: async (scope, windowMs) => countOlder(store, checkedScope(scope), windowMs),
     async retireSource(consumer, source, decider) {
       if (await retireSource(store, consumer, source, checkedDecider(decider))) return;
       throw new InboxError(
@@ -205,13 +224,16 @@ export function adminWith(
         `${JSON.stringify(consumer)} has no source ${JSON.stringify(source)}. To see its sources, run: npx --no-install inbox status`,
       );
     },
-    keptBy: (identity) => keptByDecoded(store, identity),
+    keptBy: async (identity) => keptByDecoded(store, identity),
     eraseMatching: (consumer, search, decider, options) =>
       eraseMatching(store, { consumer, search, options }, decider),
     async erase(consumer, given, decider, options = {}) {
-      const { discard = false, effects = [], dryRun = false, ...others } = options;
-      refuseUnseenDryRun(others, "Did you mean dryRun?");
-      checkNames("erase: ", options, { discard: true, effects: true, dryRun: true });
+      checkOptions("erase: ", options, {
+        discard: aFlag,
+        effects: mustBe("a list", Array.isArray),
+        dryRun: aFlag,
+      });
+      const { discard = false, effects = [], dryRun = false } = options;
       const identity = await declaredIdentity(store, consumer, given);
       return erase(
         store,
@@ -220,6 +242,23 @@ export function adminWith(
       ).catch(namingEncoded(store, consumer, identity));
     },
   };
+}
+
+function checkedFilter(filter: QuarantineFilter): QuarantineFilter {
+  checkOptions("filter.", filter, quarantineFields);
+  return filter;
+}
+
+/** Checks the options of a purge, and returns the age that they name. */
+function checkedAge(options: PurgeOptions): number {
+  const decidedBeforeMs = required(aWholeNumber(0, Number.MAX_SAFE_INTEGER));
+  checkOptions("purge: ", options, { ...queueFields, decidedBeforeMs });
+  return options.decidedBeforeMs;
+}
+
+function checkedScope(scope: RetentionScope): RetentionScope {
+  if (scope !== "effects") checkOptions("scope.", scope, { consumer: required(aText), producer: aText });
+  return scope;
 }
 
 const unnamed: Decider = { by: "admin.retryNow", why: "No reason was given." };

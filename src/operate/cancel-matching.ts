@@ -1,12 +1,12 @@
 import { InboxError, invalidOption } from "../errors.ts";
-import { checkNames } from "../options/known-options.ts";
-import { wholeNumber } from "../options/whole-number.ts";
+import { checkOptions } from "../options/option-rules.ts";
 import { transaction } from "../store/connection.ts";
 import { cancelFound, lockEffects, unpackUpTo, type FoundEffect } from "../store/effects/cancel-many.ts";
 import type { CancelAnswer } from "../store/effects/cancel.ts";
 import { amendDecisionIn, insertDecision, type Decider } from "../store/quarantine/decision.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import type { StoredRow } from "../store/queue/scan-waiting.ts";
+import { limitFields } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
 import {
   cancelGaps,
@@ -128,11 +128,11 @@ export async function cancelMatching(
   { search, options = {} }: { readonly search: CancelSearch; readonly options?: CancelMatchingOptions },
   decider: Decider,
 ): Promise<CancelledMatching> {
-  checkNames("cancelMatching: ", options, { atMost: true, dryRun: true });
+  checkOptions("cancelMatching: ", options, limitFields);
   const checked = checkedDecider(decider);
   if (options.atMost === undefined && !options.dryRun)
     throw invalidOption("cancelMatching needs atMost: how many effects may match. A dry run counts them.");
-  const atMost = wholeNumber("atMost", options.atMost, 1e12, 0, 1e12);
+  const { atMost = 1e12 } = options;
   const plan = await planCancel(reader, search, { atMost: options.dryRun ? 0 : atMost });
   const { matched } = plan.preview;
   if (matched > atMost)

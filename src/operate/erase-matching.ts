@@ -1,8 +1,7 @@
 import { InboxError, invalidOption } from "../errors.ts";
 import { descentOf } from "../message/descent.ts";
 import { literalPattern } from "../message/text-search.ts";
-import { checkNames } from "../options/known-options.ts";
-import { wholeNumber } from "../options/whole-number.ts";
+import { aFlag, checkOptions, type Rule } from "../options/option-rules.ts";
 import { inHandOfCaller } from "../store/built-work.ts";
 import { transaction, type StoreCore } from "../store/connection.ts";
 import { historySources } from "../store/history/find-history.ts";
@@ -21,6 +20,7 @@ import {
   type Place,
 } from "../store/retention/find-to-erase.ts";
 import { unnamedEntries } from "../store/retention/kept-by.ts";
+import { limitFields } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
 import { keptEffects } from "../store/retention/erase-effect-history.ts";
 import { requestedWith } from "../store/retention/requested-with.ts";
@@ -83,14 +83,19 @@ export interface ErasePlan extends Pick<ErasedMatching, "matched" | "unsearched"
 /** Each transaction scans some tables, and holds the locks of its messages. */
 const partSize = 10_000;
 
+/** Its error does not quote the value, which may be personal data. */
+const aWord: Rule = (value, field) => {
+  if (typeof value !== "string" || value.trim() === "")
+    throw invalidOption(
+      `The ${field.replace("search.", "")} to erase is empty, or not a string. Nothing was erased.`,
+    );
+};
+
 /** Throws `invalid-option` for a search that would match everything. */
 export function checkSearch(search: EraseSearch): void {
-  checkNames("search.", search, { text: true, key: true, tenant: true });
-  const given = Object.entries<unknown>({ ...search }).filter(([, value]) => value !== undefined);
-  const [empty] = given.find(([, value]) => typeof value !== "string" || value.trim() === "") ?? [];
-  if (empty !== undefined)
-    throw invalidOption(`The ${empty} to erase is empty, or not a string. Nothing was erased.`);
-  if (given.length === 0) throw invalidOption("Say what to erase: an id, a text, a key or a tenant.");
+  checkOptions("search.", search, { text: aWord, key: aWord, tenant: aWord });
+  if ((search.text ?? search.key ?? search.tenant) === undefined)
+    throw invalidOption("Say what to erase: an id, a text, a key or a tenant.");
 }
 
 /** Searches all that a consumer and its corrections keep in these schemas and in their detours, also under its former names. */
@@ -234,11 +239,11 @@ export async function eraseMatching(
   { consumer, search, options }: { consumer: string; search: EraseSearch; options: EraseMatchingOptions },
   decider: Decider,
 ): Promise<ErasedMatching> {
-  checkNames("eraseMatching: ", options, { atMost: true, discard: true, dryRun: true });
+  checkOptions("eraseMatching: ", options, { ...limitFields, discard: aFlag });
   const checked = checkedDecider(decider);
   if (options.atMost === undefined && options.dryRun !== true)
     throw invalidOption("eraseMatching needs atMost: how many messages may match. A dry run counts them.");
-  const atMost = wholeNumber("atMost", options.atMost, 1e12, 0, 1e12);
+  const { atMost = 1e12 } = options;
   const plan = await planErase([store], consumer, search);
   if (plan.matched <= atMost) return carryOutErase(plan, checked, options);
   throw new InboxError(

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { InboxError, invalidOption } from "../errors.ts";
-import { checkNames } from "../options/known-options.ts";
-import { wholeNumber } from "../options/whole-number.ts";
+import { checkOptions } from "../options/option-rules.ts";
 import { transaction } from "../store/connection.ts";
 import type { Unsearched } from "../store/history/search-history.ts";
 import { amendDecision, insertDecision, type Decider } from "../store/quarantine/decision.ts";
 import { giveUpOn } from "../store/queue/give-up.ts";
 import { openWaiting } from "../store/queue/list-waiting.ts";
 import { scanWaiting } from "../store/queue/scan-waiting.ts";
+import { limitFields } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
 import {
   checkWaitingSearch,
@@ -131,11 +131,11 @@ export async function giveUp(
   { search, options = {} }: { readonly search: WaitingSearch; readonly options?: GiveUpOptions },
   decider: Decider,
 ): Promise<GivenUp> {
-  checkNames("giveUp: ", options, { atMost: true, dryRun: true });
+  checkOptions("giveUp: ", options, limitFields);
   const checked = checkedDecider(decider);
   if (options.atMost === undefined && !options.dryRun)
     throw invalidOption("giveUp needs atMost: how many messages may match. A dry run counts them.");
-  const atMost = wholeNumber("atMost", options.atMost, 1e12, 0, 1e12);
+  const { atMost = 1e12 } = options;
   const plan = await planGiveUp(reader, search, { atMost: options.dryRun ? 0 : atMost });
   const { matched } = plan.preview;
   if (matched > atMost)

@@ -2,7 +2,7 @@ import { invalidOption } from "../errors.ts";
 import { descentOf } from "../message/descent.ts";
 import { turnAwayAdvice } from "../message/refusal-reason.ts";
 import { showList, showValue } from "../message/show-value.ts";
-import { checkNames } from "../options/known-options.ts";
+import { aText, checkOptions } from "../options/option-rules.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { findSchemas } from "../store/many-schemas/find-schemas.ts";
 import { homeOf } from "../store/many-schemas/home.ts";
@@ -44,11 +44,8 @@ export async function findPart(
   given: Pausable,
   declared: readonly Pausable[] = [],
 ): Promise<Pausable> {
-  const { consumer, route, destination } = checkNames("pause: ", given, {
-    consumer: true,
-    route: true,
-    destination: true,
-  });
+  checkOptions("pause: ", given, { consumer: aText, route: aText, destination: aText });
+  const { consumer, route, destination } = given;
   if ((route === undefined) === (destination === undefined) || (consumer && destination) !== undefined)
     throw invalidOption("Name either a route, with its consumer, or a destination.");
   const kind = route === undefined ? "destination" : "route";

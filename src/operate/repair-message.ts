@@ -13,6 +13,7 @@ import { parsePointer } from "../message/json-pointer.ts";
 import type { Message } from "../message/message.ts";
 import { validateData } from "../message/schema.ts";
 import { showValue } from "../message/show-value.ts";
+import { aFlag, anything, aText, checkOptions, type OptionRules } from "../options/option-rules.ts";
 import type { Body } from "../store/sealer.ts";
 import type { QuarantineEntry } from "../store/quarantine/find-entry.ts";
 import type { Repair } from "../store/quarantine/repair.ts";
@@ -42,6 +43,19 @@ export interface RepairInput {
   readonly notArrived?: boolean | undefined;
 }
 
+/** The message that a repair makes checks the values. An error here would quote the payload. */
+export const repairRules: OptionRules<RepairInput> = {
+  payload: anything,
+  tenant: anything,
+  producer: anything,
+  id: anything,
+  idFrom: aText,
+  key: anything,
+  type: anything,
+  headers: anything,
+  notArrived: aFlag,
+};
+
 /** The body that was quarantined. Throws `entry-missing` if it is gone. */
 export function bodyOf({ id, body }: QuarantineEntry): Body {
   if (body !== undefined) return body;
@@ -50,6 +64,7 @@ export function bodyOf({ id, body }: QuarantineEntry): Body {
 
 /** The entry's message with the changes. Throws `decision-needs` if it still has no id, or cannot be stored. */
 export function repairedMessage(entry: QuarantineEntry, changes: RepairInput): Message {
+  checkOptions("repair: ", changes, repairRules);
   const arrived = arrivedIdentity(entry);
   const { payload, headers } = bodyOf(entry);
   const id = newId(entry, changes) ?? arrived.id;

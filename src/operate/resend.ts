@@ -1,7 +1,13 @@
 import { InboxError, invalidOption } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
-import { checkNames, type OptionNames } from "../options/known-options.ts";
-import { wholeNumber } from "../options/whole-number.ts";
+import {
+  aFunction,
+  aText,
+  aWholeNumber,
+  checkOptions,
+  required,
+  type OptionRules,
+} from "../options/option-rules.ts";
 import { transaction, type Connection, type StoreCore } from "../store/connection.ts";
 import {
   destinationHistories,
@@ -15,6 +21,7 @@ import { amendDecisionIn, insertDecision, type Decider } from "../store/quaranti
 import { extendLifetimes } from "../store/queue/lifetimes.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { databaseTime } from "../store/replay/find-records.ts";
+import { limitFields, messageFields, queueFields, timeFields } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
 import { retryAll } from "./retry-matching.ts";
 import { countGivenUp, expiredEffects, type EndedFilter, type Unsent } from "./unsent-effects.ts";
@@ -113,17 +120,14 @@ export interface ResendPlan {
   readonly countedAt: Date;
 }
 
-const filterNames: OptionNames<ResendFilter> = {
-  destination: true,
-  consumer: true,
-  tenant: true,
-  producer: true,
-  messageId: true,
-  type: true,
-  key: true,
-  since: true,
-  until: true,
+const filterRules: OptionRules<ResendFilter> = {
+  ...queueFields,
+  ...messageFields,
+  ...timeFields,
+  destination: required(aText),
 };
+
+const aLifetime = aWholeNumber(1, 3_650 * 86_400_000);
 
 const risks = [
   "The receiver gets these old events after newer ones. If it keeps the last state that it got, that state will be out of date.",
@@ -202,7 +206,7 @@ export async function planResend(
   { renewForMs, previewedAt }: { readonly renewForMs?: number | undefined; readonly previewedAt?: Date } = {},
 ): Promise<ResendPlan> {
   checkFilter(given);
-  wholeNumber("renewForMs", renewForMs, 1, 1, 3_650 * 86_400_000);
+  if (renewForMs !== undefined) aLifetime(renewForMs, "renewForMs");
   const { destination, consumer } = given;
   const all = (await destinationHistories(store)).filter((one) => one.destination === destination);
   const histories = all.filter((one) => (consumer ?? one.consumer) === one.consumer);
@@ -236,14 +240,8 @@ export async function planResend(
 }
 
 function checkFilter(filter: ResendFilter): void {
-  checkNames("resend: ", filter, filterNames);
-  const { since, until, ...texts } = filter;
-  for (const [name, value] of Object.entries<unknown>({ ...texts, destination: filter.destination ?? null }))
-    if (value !== undefined && typeof value !== "string")
-      throw invalidOption(`resend: ${name} must be a string; got ${showValue(value)}.`);
-  for (const [name, time] of Object.entries({ since, until }))
-    if (time !== undefined && Number.isNaN(time?.getTime?.() ?? NaN))
-      throw invalidOption(`resend: ${name} must be a valid Date; got ${showValue(time)}.`);
+  checkOptions("resend: ", filter, filterRules);
+  const { since, until } = filter;
   if (since !== undefined && until !== undefined && since >= until)
     throw invalidOption("resend: since must be before until.");
 }
@@ -350,11 +348,11 @@ export async function resend(
   { filter, options = {} }: { readonly filter: ResendFilter; readonly options?: ResendOptions },
   decider: Decider,
 ): Promise<Resent> {
-  checkNames("resend: ", options, { atMost: true, dryRun: true, renewForMs: true, onProgress: true });
+  checkOptions("resend: ", options, { ...limitFields, renewForMs: aLifetime, onProgress: aFunction });
   const checked = checkedDecider(decider);
   if (options.atMost === undefined && !options.dryRun)
     throw invalidOption("resend needs atMost: how many effects may be sent again. A dry run counts them.");
-  const atMost = wholeNumber("atMost", options.atMost, 1e12, 0, 1e12);
+  const { atMost = 1e12 } = options;
   const plan = await planResend(store, filter, options);
   const { matched } = plan.preview;
   if (matched > atMost)

@@ -1,9 +1,7 @@
-import { checkNames } from "../options/known-options.ts";
 import type { StoreCore } from "../store/connection.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
 import { retryNow, type WaitingFilter } from "../store/queue/list-waiting.ts";
-import { waitingFields } from "./admin-fields.ts";
-import { searchFields, searchWaiting, type Reader, type WaitingSearch } from "./search-waiting.ts";
+import { checkWaitingSearch, searchWaiting, type Reader, type WaitingSearch } from "./search-waiting.ts";
 
 /** Lets all scheduled messages and effects that match run now, and resolves with how many. */
 export async function retryAll(store: StoreCore, filter: WaitingFilter, decider: Decider): Promise<number> {
@@ -18,17 +16,17 @@ export async function retryMatching(
   search: WaitingSearch,
   decider: Decider,
 ): Promise<number> {
-  const { text: typed, since: from, until: to, ...filter } = checkNames("filter.", search, searchFields);
-  const [text, since, until] = [typed || undefined, from ?? undefined, to ?? undefined];
+  checkWaitingSearch(search);
+  const { text: typed, since, until, ...filter } = search;
+  const text = typed || undefined;
   // The text may be personal data.
   const foundBy = { since, until, byText: text === undefined ? undefined : true };
   if ((text ?? since ?? until) === undefined) return retryAll(reader.store, filter, decider);
-  const known = Object.fromEntries(Object.entries(filter).filter(([name]) => name in waitingFields));
   let total = 0;
   let after: string | undefined;
   do {
     const page = await searchWaiting(reader, {
-      ...known,
+      ...filter,
       text,
       since,
       until,

@@ -1,8 +1,5 @@
-import { invalidOption } from "../errors.ts";
-import { showValue } from "../message/show-value.ts";
 import { textSearch } from "../message/text-search.ts";
-import { checkNames, type OptionNames } from "../options/known-options.ts";
-import { wholeNumber } from "../options/whole-number.ts";
+import { aText, aWholeNumber, checkOptions, mustBe, type OptionRules } from "../options/option-rules.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { judgeBody, type Unsearched, type Verdict } from "../store/history/search-history.ts";
 import { openWaiting, type WaitingRow } from "../store/queue/list-waiting.ts";
@@ -14,7 +11,7 @@ import {
   type WaitingRange,
 } from "../store/queue/scan-waiting.ts";
 import { isRowId } from "../store/safe-text.ts";
-import { waitingFields } from "./admin-fields.ts";
+import { aSearchTime, timeFields, waitingFields } from "./admin-fields.ts";
 import type { Redaction } from "./redact.ts";
 import { historyGaps, visibleUnder } from "./show-history.ts";
 import { showPayload } from "./shown-body.ts";
@@ -61,25 +58,11 @@ export interface Reader {
 }
 
 /** The fields of a `WaitingSearch`. */
-export const searchFields: OptionNames<WaitingSearch> = {
-  ...waitingFields,
-  text: true,
-  since: true,
-  until: true,
-};
+export const searchFields: OptionRules<WaitingSearch> = { ...waitingFields, ...timeFields, text: aText };
 
 /** Throws `invalid-option` for a field that does not exist or has a wrong value, because the search would match more than was meant. */
-export function checkWaitingSearch(search: WaitingSearch): void {
-  checkNames("filter.", search, searchFields);
-  for (const [name, value] of Object.entries<unknown>({ ...search })) {
-    const isTime = name === "since" || name === "until";
-    const fits = isTime ? value instanceof Date && !Number.isNaN(value.getTime()) : typeof value === "string";
-    if (value !== undefined && !fits)
-      throw invalidOption(`filter.${name} must be a ${isTime ? "valid Date" : "string"}.`);
-  }
-  if (![undefined, "ready", "scheduled", "behind"].includes(search.state))
-    throw invalidOption(`filter.state must be ready, scheduled or behind; got ${showValue(search.state)}.`);
-}
+export const checkWaitingSearch = (search: WaitingSearch): void =>
+  checkOptions("filter.", search, searchFields);
 
 /**
  * Returns a function that looks for a text in what the reader may see of a row. Without a text, every row is found.
@@ -106,13 +89,14 @@ export function textJudge(
 
 /** A page of the waiting messages and effects that match. It only reads, and also searches bundles and encrypted payloads. */
 export async function searchWaiting(reader: Reader, options: WaitingSearchOptions): Promise<WaitingPage> {
-  const { after, limit, withinMs, ...search } = options;
-  checkWaitingSearch(search);
-  if (after !== undefined && !isRowId(after))
-    throw invalidOption(`after must be a position; got ${showValue(after)}.`);
-  const most = wholeNumber("limit", limit, 100, 1, 1_000);
-  const deadline =
-    performance.now() + (withinMs === Infinity ? withinMs : wholeNumber("withinMs", withinMs, 5_000, 0, 1e9));
+  checkOptions("filter.", options, {
+    ...searchFields,
+    after: mustBe("a position", (value) => isRowId(String(value))),
+    limit: aWholeNumber(1, 1_000),
+    withinMs: aSearchTime,
+  });
+  const { after, limit: most = 100, withinMs = 5_000, ...search } = options;
+  const deadline = performance.now() + withinMs;
   const judge = textJudge(reader, search.text);
   const found: PreviewedRow[] = [];
   const unsearched = { keyMissing: 0, damaged: 0, redacted: 0, notText: 0 };

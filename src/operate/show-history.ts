@@ -1,14 +1,13 @@
 import { findByWireId } from "../store/explain/by-wire-id.ts";
 import { hasCode, invalidOption } from "../errors.ts";
 import { showList, showValue } from "../message/show-value.ts";
-import { checkNames, type OptionNames } from "../options/known-options.ts";
-import { wholeNumber } from "../options/whole-number.ts";
+import { aText, checkOptions, type OptionRules } from "../options/option-rules.ts";
 import { effectHistorySources, historySourcesOf, type HistoryFilter } from "../store/history/find-history.ts";
 import type { HistoryEntry, HistoryRow, Unreadable } from "../store/history/history-row.ts";
 import { searchHistory, type HistoryPage, type SearchOptions } from "../store/history/search-history.ts";
 import type { Body } from "../store/sealer.ts";
 import type { Store } from "../store/store.ts";
-import { messageFields, pageFields } from "./admin-fields.ts";
+import { aSearchTime, messageFields, pageFields, queueFields, timeFields } from "./admin-fields.ts";
 import type { Redaction } from "./redact.ts";
 import type { ShownBody } from "./show-entry.ts";
 import { comparable, showPayload } from "./shown-body.ts";
@@ -56,18 +55,15 @@ export interface ShownHistory<Outcome = HistoryOutcome> extends HistoryRow<Outco
   readonly unreadable: Unreadable | undefined;
 }
 
-const fields: OptionNames<HistoryListOptions<string>> = {
+const rules: OptionRules<HistoryListOptions<string>> = {
   ...pageFields,
+  ...queueFields,
   ...messageFields,
-  messageId: true,
-  consumer: true,
-  destination: true,
-  route: true,
-  outcome: true,
-  since: true,
-  until: true,
-  text: true,
-  withinMs: true,
+  ...timeFields,
+  route: aText,
+  outcome: aText,
+  text: aText,
+  withinMs: aSearchTime,
 };
 
 /** With its signature, a reader could send a webhook again, and some senders do not sign the id. */
@@ -93,7 +89,8 @@ export async function listHistory<Outcome extends string = AnyOutcome>(
   redaction: Redaction,
   options: HistoryListOptions<string>,
 ): Promise<HistoryPage<Outcome>> {
-  const { after, limit, withinMs, ...given } = checkNames("filter.", options, fields);
+  checkOptions("filter.", options, rules);
+  const { after, limit = 100, withinMs = 5_000, ...given } = options;
   const filter = await withWireId(store, given);
   const { destination, route, outcome } = filter;
   if (destination !== undefined && route !== undefined)
@@ -106,12 +103,7 @@ export async function listHistory<Outcome extends string = AnyOutcome>(
   return searchHistory<Outcome>(
     store,
     { ...filter, outcome: outcome as Outcome | undefined },
-    {
-      after,
-      limit: Math.min(wholeNumber("limit", limit, 100, 1, Number.MAX_SAFE_INTEGER), 1_000),
-      withinMs: withinMs === Infinity ? withinMs : wholeNumber("withinMs", withinMs, 5_000, 0, 1e9),
-      visible: visibleUnder(redaction),
-    },
+    { after, limit: Math.min(limit, 1_000), withinMs, visible: visibleUnder(redaction) },
   );
 }
 

@@ -16,7 +16,7 @@ import { renewConnections } from "./many-schemas/renew-connections.ts";
 import { homeName, schemaStores, type SchemaOf, type SchemaStores } from "./many-schemas/schema-stores.ts";
 import { SilentSchemas } from "./many-schemas/silent-schemas.ts";
 import type { Store } from "./store.ts";
-import { checkNames } from "../options/known-options.ts";
+import { aFlag, anything, aText, aWholeNumber, checkOptions } from "../options/option-rules.ts";
 import { tuned } from "../util/tuning.ts";
 import { findSilence } from "./many-schemas/find-silence.ts";
 
@@ -97,12 +97,12 @@ export function postgres(
   pool: unknown,
   options: PostgresOptions | ManySchemasOptions = {},
 ): Store | SchemaStores {
-  checkNames("postgres: ", options, {
-    schema: true,
-    connectTimeoutMs: true,
-    prepare: true,
-    payloadKeys: true,
-    schemas: true,
+  checkOptions<Omit<ManySchemasOptions, "schema"> & { schema?: unknown }>("postgres: ", options, {
+    schema: anything,
+    connectTimeoutMs: aWholeNumber(1, 600_000),
+    prepare: aFlag,
+    payloadKeys: anything,
+    schemas: aText,
   });
   const { wrap } = tuned(options, { wrap: (own: Driver): Driver => own });
   const driver = wrap(leaveGoneServers(driverFor(pool, { prepare: options.prepare })));

@@ -1,17 +1,23 @@
 import { randomBytes } from "node:crypto";
 import { invalidOption, type InboxError } from "../../errors.ts";
 import { checkConsumer } from "../../message/check-name.ts";
-import { showValue } from "../../message/show-value.ts";
 import { bucketCount, sameBucket } from "../../store/reconcile/bucket-sums.ts";
 import { sumApplied } from "../../store/reconcile/read-applied.ts";
 import { databaseTime } from "../../store/replay/find-records.ts";
 import type { Store } from "../../store/store.ts";
-import { wholeNumber } from "../../options/whole-number.ts";
+import {
+  aFunction,
+  anything,
+  aText,
+  aWholeNumber,
+  checkOptions,
+  mustBe,
+} from "../../options/option-rules.ts";
+import { timeFields } from "../admin-fields.ts";
 import type { Difference, DifferenceKind } from "./difference.ts";
 import { findDifferences } from "./find-differences.ts";
 import { isWithin, shift, surveyList, type Span } from "./read-list.ts";
 import type { SentSource } from "./sent.ts";
-import { checkNames } from "../../options/known-options.ts";
 
 export interface ReconcileOptions {
   /** `postgres(pool)` with the tables of the consumer. */
@@ -76,20 +82,18 @@ export interface ReconcileReport {
  * messages are compared at once, at 32 to 64 bytes each. If more differ, the list is read again.
  */
 export async function reconcile(options: ReconcileOptions, maxDigests = 1_000_000): Promise<ReconcileReport> {
-  checkNames("reconcile: ", options, {
-    store: true,
-    consumer: true,
-    sent: true,
-    producers: true,
-    tenant: true,
-    since: true,
-    until: true,
-    marginMs: true,
-    onDifference: true,
+  checkOptions("reconcile: ", options, {
+    store: anything,
+    consumer: anything,
+    sent: anything,
+    producers: mustBe("a list of names", Array.isArray),
+    tenant: aText,
+    ...timeFields,
+    marginMs: aWholeNumber(0, 366 * 86_400_000),
+    onDifference: aFunction,
   });
-  const { store, consumer, sent, since, tenant } = options;
-  checkOptions(options);
-  const marginMs = wholeNumber("marginMs", options.marginMs, 300_000, 0, 366 * 86_400_000);
+  const { store, consumer, sent, since, tenant, marginMs = 300_000 } = options;
+  checkConsumer("consumer", consumer);
   const settledBefore = (await databaseTime(store)).getTime() - marginMs;
   const until = options.until ?? new Date(settledBefore);
   if (since !== undefined && since >= until)
@@ -144,14 +148,6 @@ function groupsOf(differing: readonly number[], counts: Uint32Array, limit: numb
     sent += count;
   }
   return groups;
-}
-
-function checkOptions({ consumer, since, until }: ReconcileOptions): void {
-  checkConsumer("consumer", consumer);
-  for (const [field, value] of Object.entries({ since, until })) {
-    if (value !== undefined && !(value instanceof Date && Number.isFinite(value.getTime())))
-      throw wrong(field, "a valid Date", showValue(value));
-  }
 }
 
 const wrong = (field: string, rule: string, value: string): InboxError =>

@@ -1,5 +1,12 @@
 import { open, stat } from "node:fs/promises";
-import { checkNames, oneOf, type OptionNames } from "../../options/known-options.ts";
+import {
+  anObjectWith,
+  anyOf,
+  anything,
+  aText,
+  checkOptions,
+  type OptionRules,
+} from "../../options/option-rules.ts";
 import { fingerprintMode, type FingerprintOptions } from "../../message/fingerprint.ts";
 import { recordsIn, type OpenFile } from "./file-records.ts";
 import { listFields, recordMessage, type SentColumns } from "./list-record.ts";
@@ -18,24 +25,21 @@ export interface SentFileOptions extends SentDefaults {
   readonly fingerprint?: FingerprintOptions | undefined;
 }
 
-const formats = ["ids", "ndjson", "csv"] as const;
+const rules: OptionRules<SentFileOptions> = {
+  producer: aText,
+  tenant: aText,
+  format: anyOf("ids", "ndjson", "csv"),
+  columns: anObjectWith(Object.fromEntries(listFields.map((field) => [field, aText]))),
+  fingerprint: anything,
+};
 
 /**
  * What was sent, from a file of ids, JSON or CSV. Blank lines are ignored. The file is read at least twice, and must not change in the
  * meantime. If a line cannot be a message, the whole file is refused, with the number of the line.
  */
 export function sentFile(path: string, options: SentFileOptions = {}): SentSource {
-  checkNames("sentFile: ", options, {
-    producer: true,
-    tenant: true,
-    format: true,
-    columns: true,
-    fingerprint: true,
-  });
-  const { columns = {} } = options;
-  const known = Object.fromEntries(listFields.map((field) => [field, true])) as OptionNames<SentColumns>;
-  checkNames("columns.", columns, known);
-  const format = options.format && oneOf("format", options.format, formats);
+  checkOptions("sentFile: ", options, rules);
+  const { format, columns = {} } = options;
   const mode = fingerprintMode(options.fingerprint);
 
   async function* read(file: OpenFile): AsyncGenerator<SentMessage[]> {

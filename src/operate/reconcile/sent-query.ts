@@ -8,8 +8,7 @@ import { readCursor } from "../../store/read-cursor.ts";
 import type { Store } from "../../store/store.ts";
 import { refused, sentMessage, type SentFields } from "./sent-fields.ts";
 import type { SentDefaults, SentMessage, SentReading, SentSource, TimeRange } from "./sent.ts";
-import { tuned } from "../../util/tuning.ts";
-import { checkNames } from "../../options/known-options.ts";
+import { anything, aText, checkOptions, required } from "../../options/option-rules.ts";
 import { ignoredDigestSql, ignoredVersion } from "../../store/ledger/ignored.ts";
 
 export interface SentQueryOptions extends SentDefaults {
@@ -52,14 +51,19 @@ ${query}
  * `where sent_at >= $1 and sent_at < $2`. It runs in a read-only transaction, which sees one state of the database until the comparison ends.
  */
 export function sentQuery(pool: unknown, query: string, options: SentQueryOptions = {}): SentSource {
-  checkNames("sentQuery: ", options, { name: true, fingerprint: true, producer: true, tenant: true });
+  checkOptions("sentQuery: ", options, {
+    name: aText,
+    fingerprint: anything,
+    producer: aText,
+    tenant: aText,
+  });
   if (typeof query !== "string" || query.trim() === "") {
     throw invalidOption(`query must be a select statement; got ${showValue(query)}.`);
   }
   const driver = driverFor(pool);
   return fromRows({
     name: options.name ?? "query",
-    connect: () => driver.connect(tuned(options, { connectTimeoutMs }).connectTimeoutMs),
+    connect: () => driver.connect(connectTimeoutMs),
     // People paste queries with a semicolon at the end.
     select: wrap(query.trim().replace(/;\s*$/, "")),
     values: [],
@@ -90,7 +94,7 @@ select message_id as id, producer, tenant, to_json(processed_at)#>>'{}' as time,
  * database. The time of a message is when it was applied there.
  */
 export function sentInbox(store: Store, options: SentInboxOptions): SentSource {
-  checkNames("sentInbox: ", options, { consumer: true, producer: true });
+  checkOptions("sentInbox: ", options, { consumer: required(aText), producer: aText });
   const { consumer, producer } = options;
   return fromRows({
     name: `inbox of ${consumer}`,

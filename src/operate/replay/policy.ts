@@ -1,10 +1,9 @@
 import { InboxError } from "../../errors.ts";
-import { oneOf } from "../../options/known-options.ts";
+import { anyOf, anything, aWholeNumber, checkOptions, mustBe } from "../../options/option-rules.ts";
 import { checkConsumer, checkName } from "../../message/check-name.ts";
 import { maxConsumerBytes } from "../../message/limits.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { showValue } from "../../message/show-value.ts";
-import { wholeNumber } from "../../options/whole-number.ts";
 
 /**
  * What happens to effects that the handler requests. `refuse`: the replay ends at the first one. `drop`: they are counted
@@ -75,8 +74,8 @@ export interface ReplayTarget {
 /** The consumer name of a version of a projection: `defineConsumer({ name: projection("balances", 3), … })`. Throws `invalid-option`. */
 export function projection(name: string, version: number): string {
   checkConsumer("projection", name);
-  const number = wholeNumber("version", version, Number.NaN, 1, 2_147_483_647);
-  return checkConsumer("The projection's name with its version", `${name}@${number}`);
+  aWholeNumber(1, 2_147_483_647)(version, "version");
+  return checkConsumer("The projection's name with its version", `${name}@${version}`);
 }
 
 /** The consumer name of a correction. Throws `invalid-option`. */
@@ -88,16 +87,25 @@ export function migrationConsumer(of: string, migration: string): string {
   return checkConsumer("The consumer's name of the correction", `${of}#${migration}`);
 }
 
+// The names are checked where they are put together.
+const commonRules = { kind: anything, of: anything, effects: anyOf("refuse", "drop") };
+
 /** Checks a policy. Throws `replay-refused` if there is none, and `invalid-option` if one of its fields is wrong. */
 export function replayTarget(policy: ReplayPolicy): ReplayTarget {
   const kind: unknown = (policy as { kind?: unknown } | undefined)?.kind;
   switch (kind) {
     case "rebuild": {
+      checkOptions("policy.", policy as RebuildPolicy, { ...commonRules, consumer: anything });
       const { of, consumer, effects } = policy as RebuildPolicy;
       checkConsumer("of", of);
       return withOwnName({ kind, of, consumer: checkConsumer("consumer", consumer) }, effects);
     }
     case "projection": {
+      checkOptions("policy.", policy as ProjectionPolicy, {
+        ...commonRules,
+        name: anything,
+        version: anything,
+      });
       const { name, version, of, effects } = policy as ProjectionPolicy;
       const consumer = projection(name, version);
       if (of !== undefined) checkConsumer("of", of);
@@ -105,12 +113,14 @@ export function replayTarget(policy: ReplayPolicy): ReplayTarget {
       return withOwnName({ kind, of: original, consumer }, effects);
     }
     case "compensate": {
-      const { of, migration, appliedBy, effects: given } = policy as CompensatePolicy;
-      const consumer = migrationConsumer(of, migration);
-      if (appliedBy !== undefined && !isListOfTexts(appliedBy))
-        refuseOption("appliedBy must be a list of one or more handler versions", appliedBy);
-      const effects = oneOf("effects", given, ["refuse", "drop", "send"]);
-      return { kind, consumer, of, appliedBy, effects };
+      checkOptions("policy.", policy as CompensatePolicy, {
+        ...commonRules,
+        migration: anything,
+        appliedBy: mustBe("a list of one or more handler versions", isListOfTexts),
+        effects: anyOf("refuse", "drop", "send"),
+      });
+      const { of, migration, appliedBy, effects = "refuse" } = policy as CompensatePolicy;
+      return { kind, consumer: migrationConsumer(of, migration), of, appliedBy, effects };
     }
     default:
       throw new InboxError(
@@ -123,9 +133,8 @@ export function replayTarget(policy: ReplayPolicy): ReplayTarget {
 /** Under the original consumer's name every message would be a duplicate. */
 function withOwnName(
   target: Pick<ReplayTarget, "kind" | "of" | "consumer">,
-  given: RebuildPolicy["effects"],
+  effects: RebuildPolicy["effects"] = "refuse",
 ): ReplayTarget {
-  const effects = oneOf("effects", given, ["refuse", "drop"]);
   if (target.consumer !== target.of) return { ...target, appliedBy: undefined, effects };
   throw new InboxError(
     "replay-refused",

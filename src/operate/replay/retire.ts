@@ -1,4 +1,4 @@
-import { checkNames } from "../../options/known-options.ts";
+import { anything, aText, aWholeNumber, checkOptions, required } from "../../options/option-rules.ts";
 import { InboxError, invalidOption } from "../../errors.ts";
 import { checkConsumer } from "../../message/check-name.ts";
 import { showValue } from "../../message/show-value.ts";
@@ -10,7 +10,6 @@ import {
   type Succession,
 } from "../../store/replay/retire-consumer.ts";
 import type { Store } from "../../store/store.ts";
-import { wholeNumber } from "../../options/whole-number.ts";
 import { checkedDecider } from "../decider.ts";
 
 export interface RetireOptions extends Decider {
@@ -22,11 +21,16 @@ export interface RetireOptions extends Decider {
   readonly allowMissing?: number | undefined;
 }
 
+const nameRules = { consumer: required(aText), successor: required(aText) };
+
 /** Compares a successor with the consumer that it takes over from. Scans the ledger, and leaves out ids that are deleted. */
-export const compareSuccessor = (
+export async function compareSuccessor(
   store: Store,
-  { consumer, successor }: Pick<RetireOptions, "consumer" | "successor">,
-): Promise<Succession> => compareConsumers(store, consumer, successor);
+  options: Pick<RetireOptions, "consumer" | "successor">,
+): Promise<Succession> {
+  checkOptions("compareSuccessor: ", options, nameRules);
+  return compareConsumers(store, options.consumer, options.successor);
+}
 
 /** In how many messages a successor differs from its consumer. */
 export const shortfallOf = ({ missing, stored, overruled }: Succession): number =>
@@ -37,16 +41,14 @@ export const shortfallOf = ({ missing, stored, overruled }: Succession): number 
  * `not-caught-up`, with `consumer-retired` if it is retired already, and with `decision-needs` without who and why.
  */
 export async function retire(store: Store, options: RetireOptions): Promise<Succession> {
-  checkNames("retire: ", options, {
-    consumer: true,
-    successor: true,
-    allowMissing: true,
-    by: true,
-    why: true,
+  checkOptions("retire: ", options, {
+    ...nameRules,
+    allowMissing: aWholeNumber(0, Number.MAX_SAFE_INTEGER),
+    by: anything,
+    why: anything,
   });
-  const { consumer, successor } = options;
+  const { consumer, successor, allowMissing = 0 } = options;
   const decider = checkedDecider(options);
-  const allowed = wholeNumber("allowMissing", options.allowMissing, 0, 0, Number.MAX_SAFE_INTEGER);
   if (checkConsumer("consumer", consumer) === checkConsumer("successor", successor)) {
     throw invalidOption(
       `consumer and successor must be two names; got ${showValue(consumer)} and ${showValue(successor)}.`,
@@ -60,7 +62,7 @@ export async function retire(store: Store, options: RetireOptions): Promise<Succ
       `${showValue(consumer)} has not applied any messages. Check the name.`,
     );
   }
-  if (shortfallOf(found) > allowed) {
+  if (shortfallOf(found) > allowMissing) {
     throw new InboxError(
       "not-caught-up",
       `${showValue(consumer)} has applied ${found.applied} messages. ${showValue(successor)} has never seen ${found.missing} of ` +

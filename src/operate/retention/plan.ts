@@ -3,7 +3,15 @@ import type { BrokerFacts } from "../../brokers/broker-facts.ts";
 import { forDuration, maxDurationMs, showDuration } from "../../util/duration.ts";
 import type { LedgerCost } from "../../store/retention/measure-ledger.ts";
 import { scenariosOf, type DeclaredFacts, type Scenario } from "./scenarios.ts";
-import { checkNames } from "../../options/known-options.ts";
+import {
+  anObjectWith,
+  anything,
+  checkOptions,
+  mustBe,
+  required,
+  type OptionRules,
+  type Rule,
+} from "../../options/option-rules.ts";
 
 export interface RetentionFacts {
   /** Everything that the consumer reads from. */
@@ -36,6 +44,26 @@ export interface RetentionPlan {
 
 const dayMs = 86_400_000;
 
+const aDuration: Rule = (value, field) => checkDuration(field, value as number, false);
+
+const rules: OptionRules<RetentionFacts> = {
+  brokers: required(mustBe("a list", Array.isArray)),
+  declared: anObjectWith<DeclaredFacts>({
+    longestOutageMs: aDuration,
+    maxRewindMs: aDuration,
+    maxRedriveMs: aDuration,
+    producerRetryMs: aDuration,
+    outboxReplayMs: aDuration,
+    partnerRetryMs: aDuration,
+    restoreMs: aDuration,
+    producerRestoreMs: aDuration,
+    plannedReplayMs: aDuration,
+    requestToleranceMs: aDuration,
+  }),
+  measured: anything,
+  marginMs: aDuration,
+};
+
 /**
  * Calculates the window from what can go wrong. Asks no one and reads no clock. Throws `invalid-option` for a wrong duration.
  *
@@ -45,21 +73,9 @@ const dayMs = 86_400_000;
  * retries, restores and replays. It also warns if the broker would lose messages during an outage or a restore.
  */
 export function retentionPlan(facts: RetentionFacts): RetentionPlan {
-  const { brokers, declared = {}, measured, marginMs = dayMs } = facts;
-  checkNames("retentionPlan: ", facts, { brokers: true, declared: true, measured: true, marginMs: true });
-  checkNames("declared.", declared, {
-    longestOutageMs: true,
-    maxRewindMs: true,
-    maxRedriveMs: true,
-    producerRetryMs: true,
-    outboxReplayMs: true,
-    partnerRetryMs: true,
-    restoreMs: true,
-    producerRestoreMs: true,
-    plannedReplayMs: true,
-    requestToleranceMs: true,
-  });
+  checkOptions("retentionPlan: ", facts, rules);
   checkFacts(facts);
+  const { brokers, declared = {}, measured, marginMs = dayMs } = facts;
   const scenarios = scenariosOf(brokers, declared).toSorted(
     (a, b) => (b.reachMs ?? -1) - (a.reachMs ?? -1) || 0,
   );
@@ -117,10 +133,7 @@ function warningsOf(
   return warnings;
 }
 
-function checkFacts({ brokers, declared, measured, marginMs }: RetentionFacts): void {
-  checkDuration("marginMs", marginMs, false);
-  for (const [field, value] of Object.entries<number | undefined>({ ...declared }))
-    checkDuration(`declared.${field}`, value, false);
+function checkFacts({ brokers, measured }: RetentionFacts): void {
   for (const { name, retentionMs, redeliverAfterMs, deadLetter } of brokers) {
     checkDuration(`${name}.retentionMs`, retentionMs, true);
     checkDuration(`${name}.redeliverAfterMs`, redeliverAfterMs, true);

@@ -11,7 +11,7 @@ import { thisRelease, type Release } from "./release.ts";
 import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema, schemaFlag } from "./schema-name.ts";
 import { migrationScript, type ScriptOptions } from "./script.ts";
-import { checkNames } from "../../options/known-options.ts";
+import { aFunction, anything, aText, aWholeNumber, checkOptions } from "../../options/option-rules.ts";
 
 /** Where to install, and for whom. */
 export interface MigrateOptions {
@@ -182,8 +182,13 @@ async function convert(
 }
 
 /** Creates or updates the inbox's tables through your own pool: a `pg` Pool or a `postgres` client. */
-export function migrate(pool: unknown, options: MigrateOptions = {}): Promise<MigrateResult> {
-  checkNames("migrate: ", options, { schema: true, role: true, connectTimeoutMs: true, onProgress: true });
+export async function migrate(pool: unknown, options: MigrateOptions = {}): Promise<MigrateResult> {
+  checkOptions("migrate: ", options, {
+    schema: anything,
+    role: aText,
+    connectTimeoutMs: aWholeNumber(1, 2_147_483_647),
+    onProgress: aFunction,
+  });
   return migrateSchema(driverFor(pool), options);
 }
 

@@ -1,4 +1,4 @@
-import { checkNames } from "../../options/known-options.ts";
+import { aFlag, anything, aText, checkOptions } from "../../options/option-rules.ts";
 import { keepPlacement, stepStatements } from "./citus.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
 import { absentTables, lossText, mostNamed, onceInstalled } from "./lost-tables.ts";
@@ -19,7 +19,7 @@ export interface ScriptOptions {
 
 /** Returns what `migrate` does as one SQL script. The script finds out by itself what the database needs. */
 export function migrationScript(options: ScriptOptions = {}): string {
-  checkNames("printMigrations: ", options, { schema: true, role: true, transaction: true });
+  checkOptions("printMigrations: ", options, { schema: anything, role: aText, transaction: aFlag });
   const { schema: name = "inbox", role, transaction = true } = options;
   const schema = quoteSchema(name);
   const { beforeSteps, afterBaseline, afterSteps } = conversion(schema);
