@@ -41,8 +41,7 @@ export async function decideCounted(visit: Visit, form: URLSearchParams): Promis
     return refuse(`To discard them, type ${expected}.`, 400);
   const selection = { ...chosen, until };
   const decider = checkedDecider({ by: me.name, why: field("why") });
-  // The pages of earlier releases have no checksum.
-  const checksum = form.get(`${number}-checksum`) ?? undefined;
+  const checksum = field(`${number}-checksum`);
   try {
     if (kind === "retry") await refuseRetryOfRepaired(store, selection);
     const { id } = await decideMany(store, kind, selection, { ...decider, checksum }, expected);

@@ -1,5 +1,5 @@
 import { checkConsumer } from "../operate/pause-consumer.ts";
-import { findPart, olderProcessesText, otherPauses, turnAwayText } from "../operate/pause-part.ts";
+import { findPart, otherPauses, turnAwayText } from "../operate/pause-part.ts";
 import { isSamePart, partName, partWords, type Pausable } from "../store/queue/part-pauses.ts";
 import { listPaused } from "../store/queue/pauses.ts";
 import { commandLine, longCommand } from "./command-line.ts";
@@ -39,10 +39,7 @@ export async function pausePage(visit: Visit): Promise<Page> {
   const [kind, verb] = pause === undefined ? ["pause", "Pause"] : ["resume", "Resume"];
   const title = `${verb} ${partName(part, String)}`;
   const what = whatHappens[isWhole ? "consumer" : part.route === undefined ? "destination" : "route"];
-  const warnings = [
-    isWhole ? undefined : await olderProcessesText(store, part),
-    await turnAwayText(store, part),
-  ];
+  const warning = await turnAwayText(store, part);
   const others = pause === undefined ? [] : await otherPauses(store, part);
   const form = html`<form class="panel alone" method="post" action="${link(visit, "pause", { ...part })}">
 <label>Reason, recorded with your name (${me.name}) <input name="why" required maxlength="4096" autocomplete="off"></label>
@@ -52,7 +49,7 @@ ${longCommand(commandLine(visit, [kind, ...partWords(part)], { why: "…" }))}</
     title,
     tab: "",
     body: html`<div class="title"><h1>${title}</h1><p>${pause === undefined ? what : pauseText(pause)}</p>
-${warnings.map((warning) => warning !== undefined && html`<p role="alert"><b>${warning}</b></p>`)}
+${warning !== undefined && html`<p role="alert"><b>${warning}</b></p>`}
 ${others.length > 0 && html`<p>Also paused: ${others.join("; ")}. Each pause needs its own resume.</p>`}</div>
 ${me.may === "decide" ? form : html`<p class="dim">You can read here, but not decide.</p>`}`,
   };

@@ -13,13 +13,13 @@ const quarantined: ReadonlySet<Outcome> = new Set<Outcome>(["rejected", "conflic
 export function countEvents(tally: Tally): () => void {
   const stops = [
     subscribe("outcome", ({ consumer, route, message, outcome, error }) => {
-      if (route !== undefined) tally.record(metrics.routeMessages, [consumer, route, outcome], 1);
+      tally.record(metrics.routeMessages, [consumer, route, outcome], 1);
       tally.record(metrics.messages, [consumer, message?.producer ?? "unknown", outcome], 1);
       if (quarantined.has(outcome)) tally.record(metrics.quarantined, [consumer, reasonOf(error)], 1);
     }),
     subscribe("failed", ({ consumer, route, reason }) => {
       tally.record(metrics.handlerFailures, [consumer, reason], 1);
-      if (route !== undefined) tally.record(metrics.routeFailures, [consumer, route, reason], 1);
+      tally.record(metrics.routeFailures, [consumer, route, reason], 1);
     }),
     subscribe("refused", ({ consumer, route, reason }) =>
       tally.record(metrics.routeRefusals, [consumer, route, reason], 1),
@@ -30,7 +30,7 @@ export function countEvents(tally: Tally): () => void {
     subscribe("claimed", ({ consumer, ms }) => tally.record(metrics.claimDuration, [consumer], ms / 1_000)),
     subscribe("handled", ({ consumer, route, ms }) => {
       tally.record(metrics.handlerDuration, [consumer], ms / 1_000);
-      if (route !== undefined) tally.record(metrics.routeDuration, [consumer, route], ms / 1_000);
+      tally.record(metrics.routeDuration, [consumer, route], ms / 1_000);
     }),
     subscribe("committed", ({ consumer, size, ms }) => {
       tally.record(metrics.transactionDuration, [consumer], ms / 1_000);

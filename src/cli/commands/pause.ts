@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { checkedDecider } from "../../operate/decider.ts";
 import { checkConsumer } from "../../operate/pause-consumer.ts";
-import { findPart, olderProcessesText, otherPauses, turnAwayText } from "../../operate/pause-part.ts";
+import { findPart, otherPauses, turnAwayText } from "../../operate/pause-part.ts";
 import { isPartPaused, partName, recordPartPause, type Pausable } from "../../store/queue/part-pauses.ts";
 import { isPaused } from "../../store/queue/pauses.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions, type Opened } from "../command.ts";
@@ -84,13 +84,12 @@ async function decide(
   const { done, same } = texts[kind];
   const name = partName(part, cell).replace(/^the /, isWhole ? "the " : "The ");
   io.say(`${name} ${changed ? `${options.dryRun ? "would be" : "is"} ${done}` : same}.`);
-  const warning = kind === "pause" && !isWhole ? await olderProcessesText(store, part) : undefined;
   const turnedAway = kind === "pause" ? await turnAwayText(store, part) : undefined;
-  for (const text of [warning, turnedAway]) if (text !== undefined) io.say(`warning: ${text}`);
+  if (turnedAway !== undefined) io.say(`warning: ${turnedAway}`);
   const stillPaused = kind === "resume" ? await otherPauses(store, part) : [];
   if (stillPaused.length > 0)
     io.say(`Still paused: ${stillPaused.join("; ")}. Each pause needs its own resume.`);
-  const more = { warning, turnedAway, stillPaused: stillPaused.length > 0 ? stillPaused : undefined };
+  const more = { turnedAway, stillPaused: stillPaused.length > 0 ? stillPaused : undefined };
   if (options.json) io.print(JSON.stringify({ ...part, paused: kind === "pause", changed, ...more }));
 }
 
