@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import { inboxConsole } from "../../src/console.ts";
-import { createInbox, defineConsumer, quarantine, type MessageHandler } from "../../src/index.ts";
+import { defineConsumer, quarantine, type MessageHandler } from "../../src/index.ts";
 import { shop } from "../consumer/support.ts";
 import { runHere } from "./in-process.ts";
+import { TestRoute } from "../support/route.ts";
 
 /** `kept-…` are in the history, and `failed-…` in quarantine. The id and the key of `…-padded ` end with a space. */
 async function withMessages(t: TestContext) {
@@ -166,7 +167,7 @@ test("a history in minutes is warned of", async (t) => {
 test("the console's search finds an encoded text in quarantine", async (t) => {
   const { page, store, options } = await withMessages(t);
   const json = { data: Buffer.from("to Jane@example.com").toString("base64") };
-  await createInbox({ store, consumer: "shop", logger: options.logger }).process(
+  await new TestRoute({ store, consumer: "shop", logger: options.logger }).process(
     { producer: "shop", id: "encoded", json },
     () => quarantine("no"),
   );

@@ -6,13 +6,15 @@ import { redactFor } from "../../src/cli/output/redact.ts";
 import { put } from "../operate/quarantine/support.ts";
 import { until } from "../support/wait.ts";
 import { testDesk } from "./desk.ts";
+import { moduleHead } from "./consumer-module.ts";
 
 test("inbox console prints a link, answers only who has it, and ends with Ctrl-C", async (t) => {
   const { env, schema, store, file } = await testDesk(t);
-  await put(store, "1");
-  const handler = file(
-    "handler.mjs",
-    `export const options = { consumer: "accounting" };\nexport default () => {};\n`,
+  await put(store, "1", { source: "payments" });
+  const module = file(
+    "consumer.mjs",
+    `${moduleHead}
+    export default defineConsumer({ name: "accounting", schema: "${schema}", pool, routes: { payments: { handler() {} } } });`,
   );
   let ask: Promise<void> | undefined;
   const visit = async (link: string): Promise<void> => {
@@ -39,7 +41,7 @@ test("inbox console prints a link, answers only who has it, and ends with Ctrl-C
     print: (line: string) => void (ask = visit(line).finally(() => process.emit("SIGINT"))),
     say: () => undefined,
   };
-  assert.equal(await runProgram(["console", handler, "--by", "ann", "--schema", schema], io), 0);
+  assert.equal(await runProgram(["console", module, "--by", "ann"], io), 0);
   await ask;
   ask = undefined;
   assert.equal(await runProgram(["console", "--schema", `${schema}_without_tables`], io), 1);

@@ -6,25 +6,15 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { bundle } from "../../scripts/bundle.ts";
 import { inboxConsole } from "../../src/console.ts";
-import {
-  createAdmin,
-  createInbox,
-  defineConsumer,
-  formats,
-  postgres,
-  sent,
-  sql,
-  type Consumer,
-} from "../../src/index.ts";
+import { createAdmin, postgres, type Consumer } from "../../src/index.ts";
 import { shop } from "../consumer/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { packageSources } from "../support/package-sources.ts";
 import { until } from "../support/wait.ts";
 import { runHere } from "./in-process.ts";
 import { runInbox } from "./run-inbox.ts";
-
-// The modules must use the same copy of the package as the commands, which are bundled with this test.
-Object.assign(globalThis, { inboxLibrary: { defineConsumer, formats, sent, sql } });
+import { TestRoute } from "../support/route.ts";
+import { moduleHead } from "./consumer-module.ts";
 
 /** A module with two routes that share no format. Its webhook has no secret, and its broker cannot be read. */
 const moduleWith = (options: string, served: boolean): string => `
@@ -226,8 +216,8 @@ test("a replay drops or refuses the effects of a bundle, which has its own copy 
       },
     });`;
   const module = await bundle({ name: "own-copy", directory: import.meta.dirname, code }, packageSources);
-  const archive = createInbox({ store, consumer: "archive" });
-  await archive.accept({ producer: "shop", id: "p", json: { id: "p" } }, { source: "payments" });
+  const archive = new TestRoute({ store, consumer: "archive", route: "payments" });
+  await archive.accept({ producer: "shop", id: "p", json: { id: "p" } });
   const replay = (NAME: string, ...effects: readonly string[]) =>
     runInbox(
       ["replay", "run", "--module", module, "--stored", "archive", "--of", "shop", "--rebuild-as", NAME]
@@ -235,7 +225,7 @@ test("a replay drops or refuses the effects of a bundle, which has its own copy 
         .concat(effects),
       { env: { DATABASE_URL: url, NAME } },
     );
-  await createInbox({ store, consumer: "shop" }).process(
+  await new TestRoute({ store, consumer: "shop", route: "payments" }).process(
     { producer: "shop", id: "p", json: { id: "p" } },
     () => [],
   );
@@ -271,17 +261,16 @@ test("a command ends although its module keeps a timer, with all its output and 
 
 test("inbox run waits for work that a handler has left running, and says so", async (t) => {
   const { url, file } = await project(t, "");
-  const handler = file(
+  const module = file(
     "late.mjs",
-    `export default () => void setTimeout(() => console.log("the work has ended"), 12_000);`,
+    `${moduleHead}
+    const handler = () => void setTimeout(() => console.log("the work has ended"), 12_000);
+    export default defineConsumer({ name: "shop", pool, routes: { paid: { format: "cloudevents", handler } } });`,
   );
   const source = file("one.ndjson", { specversion: "1.0", source: "shop", type: "paid", id: "1" });
   const env = { DATABASE_URL: url };
   await runInbox(["migrate"], { env });
-  const { code, stdout, stderr } = await runInbox(
-    ["run", handler, "--consumer", "shop", "--source", source],
-    { env },
-  );
+  const { code, stdout, stderr } = await runInbox(["run", module, "--source", source], { env });
   assert.equal(code, 0, stderr);
   assert.match(stderr, /The process ends when these have ended/);
   assert.match(stdout, /the work has ended/);
@@ -318,23 +307,53 @@ test("a flag that contradicts the module is refused before anything is read", as
   const handler = file("handler.mjs", "export default () => {};");
   const reading = ["run", module, "--route", "refunds", ...source];
   for (const [expected, ...args] of [
-    ["--id-path cannot", ...reading, "--id-path", "back"],
-    ["--producer cannot", ...reading, "--producer", "bank"],
-    ["--lanes cannot", ...reading, "--lanes", "2"],
+    ["--id-path cannot", "identify", source[1]!, "--module", module, "--id-path", "back"],
+    ["--producer cannot", "identify", source[1]!, "--module", module, "--producer", "bank"],
     ["which says 7", ...reading, "--tenant", "8"],
-    ["which says shop", ...reading, "--consumer", "other"],
+    ["which says shop", "retention", "set", "30d", "--module", module, "--consumer", "other"],
     ["which says inbox", "status", "--module", module, "--schema", "other"],
     ["which says shop", "pause", "other", "--module", module, "--why", "a test"],
     ["payments, refunds", "run", module, ...source],
     ["payments, refunds", "run", module, "--route", "refund", ...source],
     ["Give --source", "run", module, "--route", "refunds"],
-    ["Give --source", "run", handler],
-    ["--route needs", "run", handler, "--route", "refunds", ...source],
+    ["--route needs", "identify", source[1]!, "--route", "refunds"],
     ["Leave out", "run", handler, "--module", module, ...source],
     ["declares no consumer", "status", "--module", handler],
   ])
     assert.match(await inbox(2, ...args), new RegExp(expected!));
   assert.equal(loaded.pools.length, 0);
+});
+
+test("each command tells a module that exports only a handler to declare a consumer", async (t) => {
+  const { inbox, file } = await project(t, "");
+  const handler = file(
+    "handler.mjs",
+    'export const options = { consumer: "shop" }; export default () => {};',
+  );
+  const lines = file("lines.ndjson", { id: "1" }, { id: "2" });
+  for (const args of [
+    ["run", handler],
+    ["run", handler, "--route", "refunds", "--source", lines],
+    ["certify", handler, "--messages", lines],
+    ["console", handler],
+    ["quarantine", "try", "1", handler],
+    ["relay", "--module", handler],
+    ["replay", "run", handler, "--of", "shop", "--rebuild-as", "view", "--source", lines],
+  ])
+    assert.match(
+      await inbox(2, ...args),
+      /^inbox: \S+handler\.mjs declares no consumer\. Write: export default defineConsumer\(.*\n$/,
+    );
+});
+
+test("a replay refuses another handler's options, which it would not use", async (t) => {
+  const { inbox, file, module } = await project(t, "");
+  const fix = file("fix.mjs", "export const options = { lanes: 1 }; export default () => {};");
+  const correction = ["--route", "refunds", "--compensate", "fix", "--history"];
+  assert.match(
+    await inbox(2, "replay", "run", fix, "--module", module, ...correction),
+    /Remove the export "options"/,
+  );
 });
 
 test("inbox run without a source runs the service until a signal comes", async (t) => {
@@ -407,43 +426,45 @@ test("with many schemas, commands and the console find each tenant by the module
   );
 });
 
-test("inbox certify tests the handler of a route, and needs its name", { timeout: 300_000 }, async (t) => {
-  const { file, url } = await project(t, "");
-  const module = file(
-    "certified.ts",
-    `import pg from "${import.meta.resolve("pg")}";
+test(
+  "inbox certify tests the handler of a route, and needs its name if there are several",
+  { timeout: 300_000 },
+  async (t) => {
+    const { file, url } = await project(t, "");
+    const module = file(
+      "certified.ts",
+      `import pg from "${import.meta.resolve("pg")}";
      import { defineConsumer, formats, sql } from "transactional-inbox";
      export const prepare = (db) => db.query("create table paid (id text check (id like 'p-%'))");
      const handler = ({ id }) => sql\`insert into paid values (\${id})\`;
-     const routes = { payments: { format: formats.json({ producer: "bank", idPath: "/no" }), handler } };
+     const routes = { payments: { format: formats.json({ producer: "bank", idPath: "/no" }), handler }, other: { handler() {} } };
      export default defineConsumer({ name: "shop", pool: (url) => new pg.Pool({ connectionString: url }), routes });`,
-  );
-  const args = ["certify", module, "--messages", file("sample.ndjson", { no: "p-1" }, { no: "p-2" })];
-  const env = { DATABASE_URL: url };
-  const unnamed = await runInbox(args, { env });
-  assert.deepEqual([unnamed.code, /Give --route/.test(unnamed.stderr)], [2, true], unnamed.stderr);
-  const { code, stdout, stderr } = await runInbox([...args, "--route", "payments"], { env });
-  assert.equal(code, 0, stdout + stderr);
-});
+    );
+    const args = ["certify", module, "--messages", file("sample.ndjson", { no: "p-1" }, { no: "p-2" })];
+    const env = { DATABASE_URL: url };
+    const unnamed = await runInbox(args, { env });
+    assert.deepEqual([unnamed.code, /Give --route/.test(unnamed.stderr)], [2, true], unnamed.stderr);
+    const { code, stdout, stderr } = await runInbox([...args, "--route", "payments"], { env });
+    assert.equal(code, 0, stdout + stderr);
+  },
+);
 
-test("a route reads a file again that flags have read, unless ids may be deleted", async (t) => {
+test("a route reads a file again that 0.12.0 has read with flags, unless ids may be deleted", async (t) => {
   const { inbox, file, module, bookings, pool } = await project(t, "");
-  const handler = file(
-    "handler.mjs",
-    "export default ({ id }) => globalThis.inboxLibrary.sql`insert into public.booking (entry) values (${id})`;",
-  );
   const [early, late] = ["r-1", "r-2"].map((no) => ["--source", file(`${no}.ndjson`, { no, back: 1 })]) as [
     string[],
     string[],
   ];
-  const flags = ["--consumer", "shop", "--id-path", "/no", "--producer", "shop", "--tenant", "7"];
-  for (const source of [early, late]) await inbox(0, "run", handler, ...source, ...flags);
   const byRoute = ["run", module, "--route", "refunds"];
+  for (const source of [early, late]) await inbox(0, ...byRoute, ...source);
+  // A run with flags stored its position without the name of a route.
+  const moved = await pool.query("update inbox.bookmark set source = replace(source, 'route:refunds:', '')");
+  assert.equal(moved.rowCount, 2);
   assert.match(await inbox(0, ...byRoute, ...early), /1 duplicate/);
   await inbox(0, "retention", "set", "30d", "--module", module, "--by", "ann", "--why", "a test");
   await pool.query("update inbox.retention set deleted_to = now(), horizon = now() where consumer = 'shop'");
   assert.match(await inbox(2, ...byRoute, ...late), /without a route.*--no-resume/);
   assert.match(await inbox(0, ...byRoute, ...early), /read by an earlier run/);
   assert.match(await inbox(0, ...byRoute, ...late, "--no-resume"), /1 duplicate/);
-  assert.deepEqual(await bookings(), ["r-1", "r-2"]);
+  assert.deepEqual(await bookings(), ["refund 7 r-1", "refund 7 r-2"]);
 });

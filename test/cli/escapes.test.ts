@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import { PermanentError } from "../../src/errors.ts";
 import { testOutbox } from "../support/outbox.ts";
 import { refused } from "../../src/relay.ts";
@@ -8,6 +7,7 @@ import { inTransaction } from "../outbox/support.ts";
 import { startRelay, until } from "../relay/support.ts";
 import { testDesk } from "./desk.ts";
 import { runHere } from "./in-process.ts";
+import { TestRoute } from "../support/route.ts";
 
 /** Escape sequences in 7 and 8 bits, a carriage return, DEL, a new line of Unicode, and a text that runs backwards. */
 const steering = "\u001b]0;owned\u0007\u001b[31m\u009b31m\u202e\r\b\u007f\u0085\u2028";
@@ -17,7 +17,7 @@ const hostile = (name: string): string => `${name}${steering}.`;
 test("text from producers, handlers, destinations and people cannot steer the terminal, whatever a command prints", async (t) => {
   const desk = await testDesk(t);
   const { store, schema, env, pool, admin } = desk;
-  const inbox = createInbox({ store, consumer: hostile("consumer"), retry: { maxAttempts: 1 } });
+  const inbox = new TestRoute({ store, consumer: hostile("consumer"), retry: { maxAttempts: 1 } });
   const message = {
     tenant: hostile("tenant"),
     producer: hostile("producer"),

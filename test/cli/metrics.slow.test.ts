@@ -7,6 +7,7 @@ import { onTestEnd } from "../support/cleanup.ts";
 import { testDesk } from "./desk.ts";
 import { linesOf, payments, runCase, type Payment } from "./run-case.ts";
 import { finished, saidBy, spawnInbox } from "./run-inbox.ts";
+import { moduleHead } from "./consumer-module.ts";
 
 const address = /^Metrics at (http:\S+)$/m;
 
@@ -58,8 +59,12 @@ test("a port that is in use is wrong usage, and nothing is read", async (t) => {
 
 test("inbox relay serves metrics, too, until it stops", async (t) => {
   const { env, schema, file } = await testDesk(t);
-  const config = file("relay.mjs", "export const destinations = { there: () => undefined };");
-  const args = ["relay", "--config", config, "--schema", schema, "--health", "0", "--metrics", "0"];
+  const module = file(
+    "relay.mjs",
+    `${moduleHead}
+    export default defineConsumer({ name: "shop", schema: "${schema}", pool, destinations: { there: () => sent() } });`,
+  );
+  const args = ["relay", "--module", module, "--health", "0", "--metrics", "0"];
   const child = spawnInbox(args, { env });
   onTestEnd(t, () => void child.kill("SIGKILL"));
   const result = finished(child);

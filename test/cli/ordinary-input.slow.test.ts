@@ -6,8 +6,6 @@ import { test } from "node:test";
 import { documents } from "../../src/brokers/files/documents.ts";
 import { ndjson, type NdjsonOptions } from "../../src/brokers/files/ndjson.ts";
 import { PermanentError } from "../../src/errors.ts";
-import { createInbox } from "../../src/compat/inference/create-inbox.ts";
-import type { Inbox } from "../../src/inbox/inbox.ts";
 import type { Source } from "../../src/inbox/source.ts";
 import { json } from "../../src/message/formats/json.ts";
 import type { Message, MessageInput } from "../../src/message/message.ts";
@@ -16,6 +14,8 @@ import { testOutbox } from "../support/outbox.ts";
 import { objects, testDesk, type TestDesk } from "./desk.ts";
 import { runHere } from "./in-process.ts";
 import type { RunResult } from "./run-inbox.ts";
+import { TestRoute } from "../support/route.ts";
+import { consumerModule } from "./consumer-module.ts";
 
 const lines = (values: readonly object[]): string =>
   values.map((value) => `${JSON.stringify(value)}\n`).join("");
@@ -23,16 +23,16 @@ const identify = (...args: string[]): Promise<RunResult> =>
   runHere(["identify", "--json", ...args], { env: {} });
 const identity = json({ idPath: "/id", producer: "shop" });
 
-function inboxOf({ store }: TestDesk, consumer = "accounting", warnings: string[] = []): Inbox {
+function inboxOf({ store }: TestDesk, consumer = "accounting", warnings: string[] = []): TestRoute {
   const quiet = (): void => undefined;
-  return createInbox({
+  return new TestRoute({
     store,
     consumer,
     logger: { debug: quiet, info: quiet, error: quiet, warn: (text) => void warnings.push(text) },
   });
 }
 
-async function handled(inbox: Inbox, source: Source): Promise<Message[]> {
+async function handled(inbox: TestRoute, source: Source): Promise<Message[]> {
   const messages: Message[] = [];
   await inbox.run(source, (message) => void messages.push(message)).finished;
   return messages;
@@ -255,7 +255,6 @@ test("a capture whose body is an object is read with every digit", async (t) => 
 test("identify and run name the limit of a document with too many messages", async (t) => {
   const desk = await testDesk(t);
   const items = Array.from({ length: 10_001 }, (_, id) => ({ id }));
-  const handler = desk.file("handler.mjs", "export default () => [];");
   const format = ["--id-path", "id", "--producer", "shop"];
   for (const [name, content] of Object.entries({
     "array.json": JSON.stringify(items, null, 1),
@@ -270,11 +269,11 @@ test("identify and run name the limit of a document with too many messages", asy
     const file = desk.file(name, content);
     const limit = /more than 10000 messages.*jq -c/;
     assert.match((await identify(file, ...format)).stdout, limit, name);
-    assert.match(
-      (await desk.inbox("run", handler, "--source", file, "--consumer", name, ...format)).stderr,
-      limit,
-      name,
-    );
+    const module = consumerModule(dirname(file), "record", {
+      schema: desk.schema,
+      options: `name: "${name}"`,
+    });
+    assert.match((await desk.inbox("run", module, "--source", file)).stderr, limit, name);
   }
 });
 
@@ -291,6 +290,7 @@ test("commands warn of an unknown destination, and a replay of an unknown consum
     assert.match(stderr, /No destination "emial" is in use here\. Destinations in use: "email"/);
   }
   assert.doesNotMatch((await desk.inbox("waiting", "--destination", "email")).stderr, /warning/);
-  const replay = ["replay", "run", "--dry-run", "--of", "accounting", "--rebuild-as", "copy"];
+  const module = consumerModule(dirname(desk.file("empty", "")), "credit", { schema: desk.schema });
+  const replay = ["replay", "run", "--dry-run", "--module", module, "--rebuild-as", "copy"];
   assert.match((await desk.inbox(...replay, "--stored", "Accounting")).stderr, /No consumer "Accounting"/);
 });

@@ -3,12 +3,13 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
-import { createAdmin, createInbox, postgres, quarantine } from "../../src/index.ts";
+import { createAdmin, postgres, quarantine } from "../../src/index.ts";
 import { decider, order, releases } from "../history/using.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { runInbox } from "./run-inbox.ts";
 import { quietly } from "../consumer/support.ts";
 import { until } from "../support/wait.ts";
+import { TestRoute } from "../support/route.ts";
 
 for (const tenants of [[], ["a"]])
   test(`printed commands run as they are, and hide what the module hides: ${tenants.length} tenants`, async (t) => {
@@ -31,7 +32,7 @@ for (const tenants of [[], ["a"]])
     await route.accept(order("2", { key: "k" }));
     const own = createAdmin({ store: postgres(pool, { schema: tenants.length > 0 ? "tenant_a" : "inbox" }) });
     await until(async () => (await own.explain({ id: "2" }))[0]?.waitsFor === "decision");
-    await createInbox({ store: postgres(pool), consumer: "other" }).accept(order("3"));
+    await new TestRoute({ store: postgres(pool), consumer: "other" }).accept(order("3"));
     const admin = createAdmin({ store: postgres(pool) });
     for (const name of ["shop", "other"]) await admin.pause(name, decider);
 

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { userInfo } from "node:os";
 import test from "node:test";
-import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import { consumer, entryId, put } from "../operate/quarantine/support.ts";
 import { testDatabase } from "../support/postgres.ts";
+import { moduleHead } from "./consumer-module.ts";
 import { objects, testDesk } from "./desk.ts";
 import { runInbox } from "./run-inbox.ts";
+import { TestRoute } from "../support/route.ts";
 
 const why = ["--why", "the account is there now"];
 
@@ -67,18 +68,19 @@ test("list --bodies prints what inbox run reads: in another database each messag
   assert.equal(code, 0, stderr);
   assert.match(stderr, /1 entry without an id or a payload left out/);
 
-  const handler = to.file(
-    "handler.mjs",
-    `export const options = { consumer: ${JSON.stringify(consumer)} };
+  const module = to.file(
+    "consumer.mjs",
+    `${moduleHead}
      export const prepare = (db) => db.query(
        "create table if not exists got (n serial, id text, key text, type text, payload text)");
-     export default ({ id, key, type, bytes }, { tx }) =>
-       tx.query("insert into got (id, key, type, payload) values ($1, $2, $3, $4)", [id, key, type, bytes && Buffer.from(bytes).toString("hex")]);`,
+     const handler = ({ id, key, type, bytes }, { tx }) =>
+       tx.query("insert into got (id, key, type, payload) values ($1, $2, $3, $4)", [id, key, type, bytes && Buffer.from(bytes).toString("hex")]);
+     export default defineConsumer({ name: "${consumer}", schema: "${to.schema}", pool, routes: { events: { format: "cloudevents", handler } } });`,
   );
   const databaseUrl = new URL(to.url);
   databaseUrl.searchParams.set("options", `-c search_path=${to.schema}`);
   const source = to.file("entries.ndjson", stdout + stdout);
-  const args = ["run", handler, "--source", source, "--schema", to.schema];
+  const args = ["run", module, "--source", source];
   const ran = await runInbox(args, { env: { DATABASE_URL: databaseUrl.href } });
   assert.equal(ran.code, 0, ran.stderr);
   const { rows } = await to.pool.query("select id, key, type, payload from got order by n");
@@ -87,7 +89,7 @@ test("list --bodies prints what inbox run reads: in another database each messag
     { id: "order/2", key: "k", type: null, payload: null },
   ]);
   // The fingerprint is that of the same bytes, so the broker's own delivery is a duplicate there.
-  const inbox = createInbox({ store: to.store, consumer });
+  const inbox = new TestRoute({ store: to.store, consumer });
   const again = await inbox.process({ producer: "shop", id: "order/1", payload }, () => undefined);
   assert.equal(again.outcome, "duplicate");
 });

@@ -12,6 +12,7 @@ import { inTransaction } from "../outbox/support.ts";
 import { effect, until } from "../relay/support.ts";
 import { objects, testDesk, type TestDesk } from "./desk.ts";
 import { finished, spawnInbox } from "./run-inbox.ts";
+import { moduleHead } from "./consumer-module.ts";
 
 interface Hook {
   readonly url: string;
@@ -36,20 +37,29 @@ async function hook(t: Scope): Promise<Hook> {
   return Object.assign(here, { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/` });
 }
 
-const moduleFor = (url: string, workerLeaseMs = 20_000): string => `
-export const relay = { workerLeaseMs: ${workerLeaseMs} };
-export const destinations = ({ store, pool }) => {
-  if (typeof store.begin !== "function" || typeof pool.query !== "function") throw new Error("no context");
-  return {
-    there: async (effect) => {
-      if (effect.id.startsWith("bad")) throw Object.assign(new Error("refused"), { [Symbol.for("transactional-inbox.permanent")]: true });
+/** Writes the module of a consumer that only sends, and returns its path. */
+const moduleFor = (
+  desk: TestDesk,
+  url: string,
+  { workerLeaseMs = 20_000, concurrency = "undefined" } = {},
+): string =>
+  desk.file(
+    "relay.mjs",
+    `${moduleHead}
+    async function deliver(effect) {
+      if (effect.id.startsWith("bad")) throw new PermanentError("refused");
       const response = await fetch(${JSON.stringify(url)}, { method: "POST", headers: { "x-id": effect.id } });
       if (!response.ok) throw new Error("status " + response.status);
-      return response.status;
-    },
-  };
-};
-`;
+      return sent();
+    }
+    export default defineConsumer({
+      name: "orders",
+      schema: "${desk.schema}",
+      pool,
+      workerLeaseMs: ${workerLeaseMs},
+      destinations: { there: { deliver, concurrency: ${concurrency} } },
+    });`,
+  );
 
 const sendAll = (desk: TestDesk, effects: readonly EffectInput[]) =>
   inTransaction(desk.pool, (client) =>
@@ -60,9 +70,9 @@ const waiting = async (desk: TestDesk): Promise<number> =>
   (await desk.pool.query<{ n: number }>("select count(*)::int as n from waiting")).rows[0]!.n;
 
 /** A relay process, and the events that it tells. */
-function startRelay(t: Scope, desk: TestDesk, config: string, ...args: readonly string[]) {
+function startRelay(t: Scope, desk: TestDesk, module: string, ...args: readonly string[]) {
   const child: ChildProcess = spawnInbox(
-    ["relay", "--config", config, "--schema", desk.schema, "--json", ...args],
+    ["relay", "--module", module, "--schema", desk.schema, "--json", ...args],
     { env: desk.env },
   );
   // After "exit" its last lines may still be on their way.
@@ -100,9 +110,9 @@ function healthAt(port: number): Promise<{ readonly status: number | undefined; 
 
 test("--health tells whoever asks that effects fail, but not with which error", async (t) => {
   const desk = await testDesk(t);
-  const config = desk.file("relay.mjs", moduleFor("http://127.0.0.1:1/"));
+  const module = moduleFor(desk, "http://127.0.0.1:1/");
   await sendAll(desk, [effect("bad")]);
-  const relay = startRelay(t, desk, config, "--health", "127.0.0.1:0");
+  const relay = startRelay(t, desk, module, "--health", "127.0.0.1:0");
   const { port } = (await relay.event("started"))["health"] as { port: number };
   const { body } = await until(
     () => healthAt(port),
@@ -115,11 +125,11 @@ test("--health tells whoever asks that effects fail, but not with which error", 
 test("relay --once sends what may be sent now and ends; 3 says that something needs a person", async (t) => {
   const desk = await testDesk(t);
   const { url, arrived } = await hook(t);
-  const config = desk.file("relay.mjs", moduleFor(url));
+  const module = moduleFor(desk, url);
   await sendAll(desk, [effect("m1"), effect("m2", { key: "k" }), effect("later", { delayMs: 3_600_000 })]);
   const run = (...args: string[]) =>
     finished(
-      spawnInbox(["relay", "--config", config, "--schema", desk.schema, "--once", ...args], {
+      spawnInbox(["relay", "--module", module, "--schema", desk.schema, "--once", ...args], {
         env: desk.env,
       }),
     );
@@ -139,7 +149,6 @@ test("relay --once sends what may be sent now and ends; 3 says that something ne
   const second = await run();
   assert.equal(second.code, 3, second.stderr);
   assert.equal(second.stdout, "");
-  // The same lines as those of createRelay({ logger }).
   assert.match(
     second.stderr,
     /error: "there" did not accept the effect "bad": refused\. It waits for a decision/,
@@ -149,10 +158,10 @@ test("relay --once sends what may be sent now and ends; 3 says that something ne
 
 test("relay --once --every records its schedule, and the flags of a schedule need --once", async (t) => {
   const desk = await testDesk(t);
-  const config = desk.file("relay.mjs", moduleFor((await hook(t)).url));
+  const module = moduleFor(desk, (await hook(t)).url);
   const run = (...args: string[]) =>
     finished(spawnInbox([...args, "--schema", desk.schema], { env: desk.env }));
-  const schedule = ["relay", "--config", config, "--time-limit", "10m", "--every", "5m"];
+  const schedule = ["relay", "--module", module, "--time-limit", "10m", "--every", "5m"];
   assert.match((await run(...schedule)).stderr, /need --once/);
   assert.equal((await run(...schedule, "--once")).code, 0);
   assert.match((await run("status")).stdout, /there +called every 5m/);
@@ -164,19 +173,12 @@ test("SIGTERM: what is in flight is waited for and recorded, the rest is given b
   let open: () => void = () => undefined;
   there.hold = new Promise((resolve) => (open = resolve));
   // Two calls at a time, so that something is left.
-  const slow = moduleFor(there.url)
-    .replace("export const destinations", "const made")
-    .concat("export const destinations = (context) => { const { there } = made(context); ")
-    .concat(
-      "return { there: { concurrency: 2, deliver: async (e, c) => { await there(e, c); return sent(); } } }; };\n",
-    )
-    .concat('const sent = () => ({ [Symbol.for("transactional-inbox.destination-answer")]: "sent" });');
-  const config = desk.file("relay.mjs", slow);
+  const module = moduleFor(desk, there.url, { concurrency: "2" });
   await sendAll(
     desk,
     Array.from({ length: 8 }, (_, i) => effect(`m${i}`)),
   );
-  const relay = startRelay(t, desk, config, "--health", "127.0.0.1:0");
+  const relay = startRelay(t, desk, module, "--health", "127.0.0.1:0");
   const started = await relay.event("started");
   const { port } = started["health"] as { port: number };
   await until(() => there.arrived.length === 2);
@@ -202,10 +204,10 @@ test("SIGTERM: what is in flight is waited for and recorded, the rest is given b
 test("SIGTERM while it starts ends it as soon as it has", async (t) => {
   const desk = await testDesk(t);
   const { url } = await hook(t);
-  const config = desk.file("relay.mjs", moduleFor(url));
+  const module = moduleFor(desk, url);
   await inTransaction(desk.pool, async (holder) => {
     await holder.query("lock table slot in exclusive mode");
-    const relay = startRelay(t, desk, config);
+    const relay = startRelay(t, desk, module);
     await until(async () => {
       const waits = await desk.pool.query(
         "select from pg_locks where relation = 'slot'::regclass and not granted",
@@ -224,8 +226,8 @@ test("SIGTERM while it starts ends it as soon as it has", async (t) => {
 test("SIGKILL of one of two relays at a time: everything arrives, under one id each", async (t) => {
   const desk = await testDesk(t);
   const { url, arrived } = await hook(t);
-  const config = desk.file("relay.mjs", moduleFor(url, 1_500));
-  const relays = [startRelay(t, desk, config), startRelay(t, desk, config)];
+  const module = moduleFor(desk, url, { workerLeaseMs: 1_500 });
+  const relays = [startRelay(t, desk, module), startRelay(t, desk, module)];
   await Promise.all(relays.map((relay) => relay.event("started")));
   const count = 120;
   const ids = Array.from({ length: count }, (_, i) => `m${i}`);
@@ -240,7 +242,7 @@ test("SIGKILL of one of two relays at a time: everything arrives, under one id e
     const [victim] = relays.splice(0, 1);
     victim!.child.kill("SIGKILL");
     await victim!.gone;
-    relays.push(startRelay(t, desk, config));
+    relays.push(startRelay(t, desk, module));
   }
   await until(
     () => waiting(desk),
@@ -255,20 +257,26 @@ test("SIGKILL of one of two relays at a time: everything arrives, under one id e
 
 test("relay without destinations, or with what is none, is wrong usage", async (t) => {
   const desk = await testDesk(t);
-  const texts = [
-    "export const redact = [];",
-    "export const destinations = {};",
-    "export const destinations = () => undefined;",
-    "export const destinations = { there: 1 };",
-    "export const destinations = { there: () => 1 }; export const relay = { store: 1 };",
-    "export const destinations = { there: () => 1 }; export const relay = { workerLeaseMs: 1 };",
-  ];
-  for (const [index, text] of texts.entries()) {
-    const config = desk.file(`relay-${index}.mjs`, text);
-    const { code, stderr } = await desk.inbox("relay", "--config", config, "--once");
+  const declaring = (more: string): string =>
+    `${moduleHead} export default defineConsumer({ name: "orders", schema: "${desk.schema}", pool, ${more} });`;
+  for (const [index, [text, says]] of (
+    [
+      ["export const destinations = { there: () => 1 };", /declares no consumer/],
+      [declaring("routes: { paid: { handler() {} } }"), /declares no destinations/],
+      [declaring("destinations: { there: 1 }"), /there/],
+      [declaring("destinations: { there: () => sent() }, workerLeaseMs: 1"), /workerLeaseMs/],
+    ] as const
+  ).entries()) {
+    const { code, stderr } = await desk.inbox(
+      "relay",
+      "--module",
+      desk.file(`relay-${index}.mjs`, text),
+      "--once",
+    );
     assert.equal(code, 2, `${text}\n${stderr}`);
+    assert.match(stderr, says);
   }
   assert.equal((await desk.inbox("relay", "--once")).code, 2);
   assert.equal((await desk.inbox("relay", "--health", "70000")).code, 2);
-  assert.equal((await desk.inbox("relay", "--config", "missing.mjs")).code, 2);
+  assert.equal((await desk.inbox("relay", "--module", "missing.mjs")).code, 2);
 });

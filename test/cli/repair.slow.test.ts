@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import test from "node:test";
 import { entryId, put } from "../operate/quarantine/support.ts";
 import { objects, testDesk } from "./desk.ts";
-import { handlerPath, runCase } from "./run-case.ts";
+import { runCase } from "./run-case.ts";
 import { runInbox } from "./run-inbox.ts";
+import { consumerModule, moduleHead } from "./consumer-module.ts";
 
 const why = ["--why", "amount was a text", "--by", "ann"];
 
@@ -103,19 +104,20 @@ test("a group of messages without ids gets them from a header, after a look at t
   assert.ok((await admin.listWaiting()).some(({ messageId }) => messageId === "4"));
 });
 
-test("with a handler, the repaired payload must match its schema", async (t) => {
-  const { store, inbox, file } = await testDesk(t);
-  await put(store, "m1");
+test("with a module, the repaired payload must match the schema of its route", async (t) => {
+  const { store, schema, inbox, file } = await testDesk(t);
+  await put(store, "m1", { source: "payments" });
   const id = await entryId(store, "m1");
   const zod = JSON.stringify(import.meta.resolve("zod"));
-  const handler = file(
-    "handler.mjs",
-    `import { z } from ${zod};
-     export const options = { consumer: "accounting", payloadSchema: z.object({ amount: z.number() }) };
-     export default () => undefined;`,
+  const module = file(
+    "consumer.mjs",
+    `${moduleHead}
+     import { z } from ${zod};
+     const payments = { validate: z.object({ amount: z.number() }), handler() {} };
+     export default defineConsumer({ name: "accounting", schema: "${schema}", pool, routes: { payments } });`,
   );
   const repair = (name: string, content: string) =>
-    inbox("quarantine", "repair", id, "--payload", file(name, content), "--handler", handler, ...why);
+    inbox("quarantine", "repair", id, "--payload", file(name, content), "--module", module, ...why);
   const wrong = await repair("wrong.json", '{"amount":"5"}');
   assert.equal(wrong.code, 1);
   assert.match(wrong.stderr, /schema: amount/);
@@ -124,8 +126,9 @@ test("with a handler, the repaired payload must match its schema", async (t) => 
 
 test("with a handler of byType, the repaired payload must match the schema of its type", async (t) => {
   const { store, url, schema, file, admin } = await testDesk(t);
-  await put(store, "m1");
+  await put(store, "m1", { source: "payments" });
   const id = await entryId(store, "m1");
+  const module = consumerModule(dirname(file("new.json", "")), "by-type", { schema, format: "undefined" });
   const repair = (type: string, content: string) =>
     runInbox(
       [
@@ -136,10 +139,8 @@ test("with a handler of byType, the repaired payload must match the schema of it
         type,
         "--payload",
         file("new.json", content),
-        "--handler",
-        handlerPath("by-type"),
-        "--schema",
-        schema,
+        "--module",
+        module,
         ...why,
       ],
       { env: { DATABASE_URL: url } },
@@ -160,27 +161,30 @@ test("with a handler of byType, the repaired payload must match the schema of it
 test("try shows what a handler would do with an entry or its repair, and does nothing", async (t) => {
   const { store, pool, url, schema, file, admin } = await testDesk(t);
   await pool.query("create table account (id text primary key, balance bigint not null)");
-  await put(store, "m1", { payload: '{"account":"a","amount":5,"kind":"never"}' });
+  await put(store, "m1", { source: "payments", payload: '{"account":"a","amount":5,"kind":"never"}' });
   const id = await entryId(store, "m1");
   // The handler's table is found by the search path.
   const env = { DATABASE_URL: url, PGOPTIONS: `-c search_path=${schema}` };
   const attempt = (...args: string[]) =>
     runInbox(["quarantine", "try", id, ...args, "--schema", schema], { env });
-  const rejected = await attempt(handlerPath("credit"));
+  const moduleOf = (name: string): string =>
+    consumerModule(dirname(file("fixed.json", "")), name, { schema, format: "undefined" });
+  const [credit, record] = [moduleOf("credit"), moduleOf("record")];
+  const rejected = await attempt(credit);
   assert.equal(rejected.code, 3, rejected.stderr);
   assert.match(rejected.stdout, /It would fail \(permanent.*an unknown kind of account/);
 
   const fixed = file("fixed.json", '{"account":"secret-account","amount":5}');
-  const applied = await attempt(handlerPath("credit"), "--payload", fixed);
+  const applied = await attempt(credit, "--payload", fixed);
   assert.equal(applied.code, 0, applied.stderr);
   assert.match(applied.stdout, /1\. insert into account \(id, balance\) values \(\$1, \$2\)/);
   assert.match(applied.stdout, /INSERT 1\nIt would be applied\. Nothing was\./);
   assert.doesNotMatch(applied.stdout, /secret-account/);
-  const valued = await attempt(handlerPath("credit"), "--payload", fixed, "--values", "--json");
+  const valued = await attempt(credit, "--payload", fixed, "--values", "--json");
   assert.match(valued.stdout, /secret-account/);
-  const other = await attempt(handlerPath("record"));
+  const other = await attempt(record);
   assert.equal(other.code, 2);
-  assert.match(other.stderr, /belongs to accounting, and the handler to recording/);
+  assert.match(other.stderr, /accounting.*recording/);
 
   assert.deepEqual((await pool.query("select * from account")).rows, []);
   assert.equal(await admin.countQuarantine(), 1);
@@ -214,20 +218,18 @@ test("encrypted payloads need the keys of a module, which can also redact parts"
 });
 
 test("inbox run encrypts what it stores with the keys of the module", async (t) => {
-  const { file, pool, env, cwd } = await runCase(t);
+  const { file, pool, env, cwd, module, schema: name } = await runCase(t);
   const path = file("orders.ndjson", [
     { id: "bad", account: "account-s3cret", amount: 1, kind: "never" },
     { id: "behind", account: "account-s3cret", amount: 1 },
   ]);
   const config = join(import.meta.dirname, "handlers", "sealing.ts");
-  const withKey = { ...env, TEST_PAYLOAD_KEY: randomBytes(32).toString("hex") };
-  const { rows: before } = await pool.query<{ schema: string }>("select current_schema() as schema");
-  const schema = ["--schema", before[0]!.schema];
-  const settings = [...["--id-path", "id", "--producer", "shop", "--key-path", "account"], ...schema];
-  const ran = await runInbox(
-    ["run", handlerPath("credit"), "--source", path, "--config", config, ...settings],
-    { cwd, env: withKey },
-  );
+  const key = randomBytes(32).toString("hex");
+  const withKey = { ...env, TEST_PAYLOAD_KEY: key };
+  const schema = ["--schema", name];
+  const bytes = `Buffer.from("${key}", "hex")`;
+  const options = `payloadKeys: { current: () => ({ id: "k1", key: ${bytes} }), byId: () => ${bytes} }`;
+  const ran = await runInbox(["run", module("credit", { options }), "--source", path], { cwd, env });
   assert.equal(ran.code, 3, ran.stderr);
   const { rows } = await pool.query<{ state: string; payload: Buffer; key: string }>(
     "select state, payload, payload_key_id as key from waiting order by position",

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import { consumer } from "../operate/quarantine/support.ts";
 import { caughtUp } from "../operate/retention/cleanup-case.ts";
 import { objects, testDesk } from "./desk.ts";
+import { TestRoute } from "../support/route.ts";
 
 const why = ["--by", "ann", "--why", "brokers keep 7d"];
 
 test("inbox retention set, clean and retire, with what inbox status shows of them", async (t) => {
   const { pool, store, inbox } = await testDesk(t);
-  const own = createInbox({ store, consumer });
+  const own = new TestRoute({ store, consumer });
   for (const id of ["old", "young"])
     await own.process({ producer: "shop", id, payload: "x" }, async () => undefined);
   await pool.query("update message set processed_at = now() - interval '3 days' where message_id = 'old'");
@@ -86,7 +86,7 @@ test("wrong usage of inbox retention ends with 2", async (t) => {
 
 test("inbox erase", async (t) => {
   const { store, inbox } = await testDesk(t);
-  const own = createInbox({ store, consumer });
+  const own = new TestRoute({ store, consumer });
   await own.accept({ producer: "shop", id: "order-17", payload: "secret", headers: { a: "b" } });
   const args = ["erase", "order-17", "--consumer", consumer, "--producer", "shop"];
   const open = await inbox(...args, ...why);

@@ -15,9 +15,9 @@ import test from "node:test";
 import { pathToFileURL } from "node:url";
 import { createJiti } from "jiti";
 import { onTestEnd } from "../support/cleanup.ts";
-import { testDatabase } from "../support/postgres.ts";
 import { handlerPath, linesOf, payments, runCase, summaryIn } from "./run-case.ts";
 import { runInbox } from "./run-inbox.ts";
+import { consumerModule } from "./consumer-module.ts";
 
 test("a file with redeliveries is applied once, and the next run goes on where it grew", async (t) => {
   const { file, run, total } = await runCase(t);
@@ -48,23 +48,11 @@ test("a file with redeliveries is applied once, and the next run goes on where i
 });
 
 test("stdout holds the summary line and nothing else; without --json it holds nothing", async (t) => {
-  const { file, run, env, cwd, pool } = await runCase(t);
+  const { file, run, env, cwd, module } = await runCase(t);
   const path = file("orders.ndjson", payments(3));
   const { stdout } = await run("credit", "--source", path);
   assert.equal(stdout.trim().split("\n").length, 1);
-  const { rows } = await pool.query<{ schema: string }>("select current_schema() as schema");
-  const args = [
-    "run",
-    handlerPath("credit"),
-    "--source",
-    path,
-    "--id-path",
-    "id",
-    "--producer",
-    "shop",
-    "--schema",
-    rows[0]!.schema,
-  ];
+  const args = ["run", module("credit"), "--source", path];
   const silent = await runInbox([...args, "--no-resume"], { cwd, env });
   assert.deepEqual([silent.code, silent.stdout], [0, ""]);
   assert.match(silent.stderr, /3 deliveries, 0 applied, 3 duplicates/);
@@ -134,38 +122,16 @@ test("what waits behind a message in quarantine is told, ends with 3, and is app
 });
 
 test("stdin is a source like any other", async (t) => {
-  const { env, cwd, total, pool } = await runCase(t);
-  const { rows } = await pool.query<{ schema: string }>("select current_schema() as schema");
+  const { env, cwd, total, module } = await runCase(t);
   const event = (id: number): string =>
     `${JSON.stringify({ specversion: "1.0", type: "paid", source: "/shop", id: `e-${id}`, subject: "a", data: { account: "a", amount: 2 } })}\n`;
   const { code, stdout, stderr } = await runInbox(
-    ["run", handlerPath("credit"), "--source", "-", "--json", "--schema", rows[0]!.schema],
+    ["run", module("credit", { format: '"cloudevents"' }), "--source", "-", "--json"],
     { cwd, env, input: `\ufeff${event(1)}\r\n${event(2)}${event(1)}${event(3).trimEnd()}` },
   );
   assert.equal(code, 0, stderr);
   assert.deepEqual([summaryIn(stdout).applied, summaryIn(stdout).duplicates], [3, 1]);
   assert.equal(await total(), 6);
-});
-
-test("flags win over the module's options", async (t) => {
-  const { file, run, pool } = await runCase(t);
-  const path = file("orders.ndjson", payments(2));
-  const { summary } = await run(
-    "credit",
-    "--source",
-    path,
-    "--consumer",
-    "reporting",
-    "--handler-version",
-    "9",
-    "--lanes",
-    "1",
-    "--max-batch",
-    "1",
-  );
-  assert.equal(summary.consumer, "reporting");
-  const { rows } = await pool.query("select distinct consumer, handler_version from message");
-  assert.deepEqual(rows, [{ consumer: "reporting", handler_version: "9" }]);
 });
 
 test("without DATABASE_URL it starts a PostgreSQL of its own, says so, and stops it; other commands then find it", async (t) => {
@@ -177,17 +143,7 @@ test("without DATABASE_URL it starts a PostgreSQL of its own, says so, and stops
     join(cwd, "orders.ndjson"),
     linesOf([...payments(10), { id: "bad", account: "a", amount: 1, kind: "never" }]),
   );
-  const args = [
-    "run",
-    handlerPath("credit"),
-    "--source",
-    "orders.ndjson",
-    "--id-path",
-    "id",
-    "--producer",
-    "shop",
-    "--json",
-  ];
+  const args = ["run", consumerModule(cwd, "credit"), "--source", "orders.ndjson", "--json"];
   const first = await runInbox(args, { cwd });
   assert.equal(first.code, 3, first.stderr);
   assert.match(first.stderr, /using the PostgreSQL that npm ships, in \.inbox\/postgres/);
@@ -205,14 +161,12 @@ test("without DATABASE_URL it starts a PostgreSQL of its own, says so, and stops
 test("wrong usage ends with 2 before any database is asked", async (t) => {
   const cwd = mkdtempSync(join(tmpdir(), "inbox-run-usage-"));
   onTestEnd(t, () => rmSync(cwd, { recursive: true, force: true }));
-  const credit = handlerPath("credit");
+  const credit = consumerModule(cwd, "credit");
   const table: readonly (readonly [readonly string[], RegExp])[] = [
-    [[credit], /--source/],
+    [[credit, "--no-resume"], /Give --source/],
     [["missing.ts", "--source", "-"], /There is no file missing\.ts/],
-    [[handlerPath("none"), "--source", "-"], /exports no handler/],
-    [[credit, "--source", "-", "--id-path", "id"], /--producer/],
-    [[credit, "--source", "-", "--identity", "cloudevents", "--id-path", "no"], /does not use --id-path/],
-    [[credit, "--source", "-", "--lanes", "0"], /whole number/],
+    [[handlerPath("none"), "--source", "-"], /declares no consumer/],
+    [[credit, "--source", "-", "--max-line-bytes", "0"], /whole number/],
   ];
   for (const [args, message] of table) {
     const { code, stdout, stderr } = await runInbox(["run", ...args], { cwd });
@@ -222,8 +176,8 @@ test("wrong usage ends with 2 before any database is asked", async (t) => {
   assert.equal(existsSync(join(cwd, ".inbox")), false);
 });
 
-test("a handler's module that throws, a missing file and an unreachable database fail with a clear word", async (t) => {
-  const { run, cwd } = await runCase(t);
+test("a module that throws, a missing file and an unreachable database fail with a clear word", async (t) => {
+  const { run, cwd, module } = await runCase(t);
   const broken = await run("broken", "--source", "-");
   assert.equal(broken.code, 1);
   assert.match(broken.stderr, /the module itself is broken/);
@@ -232,24 +186,20 @@ test("a handler's module that throws, a missing file and an unreachable database
   assert.equal(missing.code, 1);
   assert.match(missing.stderr, /no\.ndjson cannot be read: there is no such file/);
 
-  const nameless = await run("nameless", "--source", "-");
-  assert.equal(nameless.code, 2);
-  assert.match(nameless.stderr, /--consumer/);
-
   const env = { DATABASE_URL: "postgres://nobody@127.0.0.1:1/none" };
-  const away = await runInbox(["run", handlerPath("credit"), "--source", "-"], { cwd, env });
+  const away = await runInbox(["run", module("credit"), "--source", "-"], { cwd, env });
   assert.equal(away.code, 1);
   assert.match(away.stderr, /ECONNREFUSED/);
 });
 
-test("a handler in TypeScript neither leaves code in the shared temporary directory nor runs what lies there", async (t) => {
+test("a module in TypeScript neither leaves code in the shared temporary directory nor runs what lies there", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "inbox-shared-"));
   onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
   const handler = join(directory, "handler.ts");
   writeFileSync(handler, "export default async (): Promise<void> => {};\n");
   const run = () => runInbox(["run", handler, "--source", "-"], { env: { TMPDIR: directory } });
   const first = await run();
-  assert.match(first.stderr, /The consumer has no name/);
+  assert.match(first.stderr, /declares no consumer/);
   assert.deepEqual(readdirSync(directory), ["handler.ts"]);
 
   // Another user puts a file where jiti would look for the handler it has transpiled before.
@@ -262,25 +212,12 @@ test("a handler in TypeScript neither leaves code in the shared temporary direct
   const mark = /\/\* v\d+-.*$/s.exec(readFileSync(path, "utf8"))![0];
   writeFileSync(path, `throw new Error("the planted code ran"); ${mark}`);
   const second = await run();
-  assert.match(second.stderr, /The consumer has no name/);
+  assert.match(second.stderr, /declares no consumer/);
 });
 
 test("a schema that is not migrated is refused with --no-migrate", async (t) => {
-  const { url } = await testDatabase(t);
-  const { code, stderr } = await runInbox(
-    [
-      "run",
-      handlerPath("nameless"),
-      "--source",
-      "-",
-      "--consumer",
-      "c",
-      "--no-migrate",
-      "--schema",
-      "not_there",
-    ],
-    { env: { DATABASE_URL: url } },
-  );
+  const { run } = await runCase(t);
+  const { code, stderr } = await run("credit", "--source", "-", "--no-migrate");
   assert.equal(code, 1);
   assert.match(stderr, /Run: npx --no-install inbox migrate/);
 });

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PermanentError } from "../../src/errors.ts";
-import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import { processIo, type Io } from "../../src/cli/io.ts";
 import { showLive } from "../../src/cli/output/live-page.ts";
 import { runProgram } from "../../src/cli/program.ts";
@@ -11,10 +10,11 @@ import { consumer } from "../operate/quarantine/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { objects, testDesk, type TestDesk } from "./desk.ts";
+import { TestRoute } from "../support/route.ts";
 
 /** 30 applied, 10 duplicates, and one in quarantine. */
 async function consume({ store }: TestDesk): Promise<void> {
-  const inbox = createInbox({ store, consumer, logger: keepLog().logger });
+  const inbox = new TestRoute({ store, consumer, logger: keepLog().logger });
   const messages = Array.from({ length: 31 }, (_, i) => ({ producer: "shop", id: `m-${i}`, payload: "x" }));
   const run = (list: typeof messages): Promise<unknown> =>
     inbox.run(listSource(list), ({ id }) => {

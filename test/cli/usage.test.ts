@@ -13,7 +13,7 @@ const packageFile = join(import.meta.dirname, "../../package.json");
 test("help has examples, goes to stdout and is no failure", async () => {
   const { code, stdout, stderr } = await runInbox(["--help"]);
   assert.equal(code, 0);
-  assert.match(stdout, /inbox run handler\.ts --source orders\.ndjson/);
+  assert.match(stdout, /inbox run consumer\.ts --source orders\.ndjson/);
   assert.match(stdout, /quarantine list --groups/);
   assert.equal(stderr, "");
 });

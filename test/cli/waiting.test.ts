@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import { createAdmin } from "../../src/operate/admin.ts";
 import { testOutbox } from "../support/outbox.ts";
 import { accept } from "../../src/store/queue/accept.ts";
@@ -12,6 +11,7 @@ import { inTransaction } from "../outbox/support.ts";
 import { consumer, put, storedMessage } from "../operate/quarantine/support.ts";
 import { effect, openDestination, settleEffects, takeEffects, verdict } from "../relay/support.ts";
 import { objects, testDesk } from "./desk.ts";
+import { TestRoute } from "../support/route.ts";
 
 const name = { consumer, handlerVersion: "3" };
 
@@ -131,7 +131,7 @@ test("cancel takes one effect back, says what it found, and is recorded", async 
 
 test("explain says what became of a message, and its exit code whether someone must decide", async (t) => {
   const { store, inbox } = await testDesk(t);
-  const own = createInbox({ store, consumer, handlerVersion: "3" });
+  const own = new TestRoute({ store, consumer, handlerVersion: "3" });
   await own.process({ producer: "shop", id: "applied", payload: "{}" }, () => undefined);
   await putOff(store, "scheduled");
   await put(store, "rejected");

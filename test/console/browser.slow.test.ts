@@ -3,13 +3,15 @@ import { existsSync } from "node:fs";
 import { test } from "node:test";
 import axe, { type AxeResults } from "axe-core";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
-import { createInbox } from "../../src/compat/inference/create-inbox.ts";
+import { defineConsumer } from "../../src/index.ts";
 import { entryId, put, testStore } from "../operate/quarantine/support.ts";
+import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { until } from "../support/wait.ts";
 import { requireOrSkip } from "../support/require-or-skip.ts";
 import { chromiumPath, looks, openBrowser, pagesOf, serveConsole } from "./browser.ts";
 import { badNight, failMany } from "./shop.ts";
+import { TestRoute } from "../support/route.ts";
 
 /** Opens a page in a window of its own, and fails if the browser complains about it. */
 async function visit(
@@ -42,16 +44,23 @@ test("the console in a browser", async (t) => {
   const { store, admin, pool } = database;
   await badNight(database);
   const browser = await openBrowser(t);
-  const inbox = createInbox({ store, consumer: "accounting", logger: keepLog().logger });
+  const consumer = defineConsumer({
+    name: "accounting",
+    pool,
+    schema: database.schema,
+    logger: keepLog().logger,
+    routes: {
+      payments: { formerNames: [""], handler: (_message, { tx }) => tx.query("select 1 as one") },
+      refunds: { handler: () => undefined },
+    },
+  });
+  onTestEnd(t, () => consumer.close());
   const url = await serveConsole(t, {
-    store,
+    consumer,
     basePath: "/ops/inbox",
     title: "shop",
     redact: ["/card/number"],
     who: () => ({ name: "ann", may: "decide" }),
-    dryRun: {
-      accounting: (message) => inbox.dryRun(message, (_message, { tx }) => tx.query("select 1 as one")),
-    },
   });
   const conflict = await entryId(store, "pay-9");
 
@@ -182,7 +191,9 @@ test("the console in a browser", async (t) => {
       await page.getByLabel(/^Reason/).fill("the account is there");
       await page.getByRole("button", { name: "Retry" }).click();
       await page.locator(".fate").getByText("Waiting").waitFor();
-      await createInbox({ store, consumer: "watchers" }).work(() => [], { untilDrained: true }).finished;
+      await new TestRoute({ store, consumer: "watchers", formerNames: [""] }).work(() => [], {
+        untilDrained: true,
+      }).finished;
       await page.locator(".fate").getByText("Applied").waitFor();
     });
   });

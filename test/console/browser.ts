@@ -2,7 +2,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { chromium, type Browser } from "playwright-core";
 import { toNodeListener } from "../../src/http.ts";
-import { inboxConsole, type ConsoleOptions } from "../../src/console.ts";
+import { inboxConsole, type ConsoleOptions, type ConsumerConsoleOptions } from "../../src/console.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 
 export const chromiumPath = "/usr/bin/chromium";
@@ -18,7 +18,10 @@ export async function openBrowser(t: Scope): Promise<Browser> {
 }
 
 /** A console on a port of this machine. */
-export async function serveConsole(t: Scope, options: ConsoleOptions): Promise<string> {
+export async function serveConsole(
+  t: Scope,
+  options: ConsoleOptions | ConsumerConsoleOptions,
+): Promise<string> {
   const server = createServer(toNodeListener(inboxConsole(options)));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   onTestEnd(t, () => {

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import { hasMoreIds } from "../../src/store/explain/last-applied.ts";
 import { put, testStore } from "../operate/quarantine/support.ts";
 import { keepLog } from "../support/log.ts";
 import { desk } from "./desk.ts";
+import { TestRoute } from "../support/route.ts";
 
 test("a consumer's page shows what fails, what is in quarantine, and what it applied last", async (t) => {
   const database = await testStore(t);
   const { store } = database;
   const deliver = (consumer: string, id: string): Promise<unknown> =>
-    createInbox({ store, consumer, logger: keepLog().logger }).process(
+    new TestRoute({ store, consumer, logger: keepLog().logger }).process(
       { id, producer: "shop", payload: "{}" },
       () => {
         if (id === "fails") throw new Error("no refund today");

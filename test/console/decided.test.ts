@@ -1,15 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox, quarantine, type MessageHandler } from "../../src/index.ts";
+import { quarantine, type MessageHandler } from "../../src/index.ts";
 import { ann, consumer, entryId, put, testStore } from "../operate/quarantine/support.ts";
 import { keepLog } from "../support/log.ts";
 import { desk } from "./desk.ts";
+import { TestRoute } from "../support/route.ts";
 
 test("the page of an entry shows what a repair changed, and what became of the message", async (t) => {
   const database = await testStore(t);
   const { store, admin } = database;
   const { get } = desk(database, { redact: ["/card"] });
-  const inbox = createInbox({ store, consumer, logger: keepLog().logger });
+  const inbox = new TestRoute({ store, consumer, formerNames: [""], logger: keepLog().logger });
   const work = (handler: MessageHandler) => inbox.work(handler, { untilDrained: true }).finished;
   const payload = (amount: number): string => JSON.stringify({ amount, card: "4111111111111111" });
   const page = async (id: string): Promise<string> => (await get(`/entry/${id}`)).text;

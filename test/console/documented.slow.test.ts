@@ -40,9 +40,17 @@ test("the console of docs/operations/console.md refuses a stranger, and lets onl
       const posted = await fetch(url, { method: "POST", headers, body: "" });
       console.log((await fetch(url, { headers })).status, posted.status === 403 ? "reads" : "decides");
     }
-    const { createInbox, quarantine } = await import("transactional-inbox");
+    const { defineConsumer: define, quarantine } = await import("transactional-inbox");
     const paid = { producer: "shop", id: "1", json: { card: "4111-card" }, headers: { "x-signature": "4111-header" } };
-    await createInbox({ store: await declared.store(), consumer: "other" }).process(paid, () => quarantine("no"));
+    const { Pool } = (await import("pg")).default;
+    const other = define({
+      name: "other",
+      schema: (await declared.store()).schema,
+      pool: (url) => new Pool({ connectionString: url }),
+      routes: { paid: { handler: () => quarantine("no") } },
+    });
+    await other.route("paid").process(paid);
+    await other.close();
     const entry = await (await fetch(url + "/entry/1", { headers: { "x-forwarded-user": "bob" } })).text();
     if (!entry.includes("x-signature") || entry.includes("4111-")) console.log("not hidden");
     server.close();

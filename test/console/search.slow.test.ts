@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox } from "../../src/index.ts";
 import { testOutbox } from "../support/outbox.ts";
 import { mostIdsRead } from "../../src/store/explain/last-applied.ts";
 import { consumer, put, testStore } from "../operate/quarantine/support.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { desk } from "./desk.ts";
+import { TestRoute } from "../support/route.ts";
 
 const tenantsOn = (page: string): string[] =>
   [...page.matchAll(/data-label="Tenant">(?:<a [^>]*>)?(.*?)</g)].map(([, tenant]) => tenant!).sort();
@@ -22,7 +22,7 @@ test("a search lists each tenant that has the id, whether it waits, was applied 
   await put(store, "r/17", { tenant: "east" });
   await put(store, "r/17");
   const applied = { tenant: "west", producer: "shop", id: "r/17", payload: "{}" };
-  await createInbox({ store, consumer }).process(applied, () => undefined);
+  await new TestRoute({ store, consumer }).process(applied, () => undefined);
   const { text } = await desk(database).get("/search?q=r/17");
   assert.deepEqual(tenantsOn(text), ["due", "east", "north", "south", "west", "–"]);
   assert.equal(text.match(/In quarantine</g)?.length, 2);

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox } from "../../src/compat/inference/create-inbox.ts";
 import { createAdmin } from "../../src/operate/admin.ts";
 import { again, sent } from "../../src/relay/answer.ts";
 import { createRelay } from "../../src/relay/create-relay.ts";
@@ -11,6 +10,7 @@ import { effect, startRelay, until } from "../relay/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { desk } from "./desk.ts";
+import { TestRoute } from "../support/route.ts";
 
 test("an operator tries a destination that asked for an hour's pause, and the relay sends", async (t) => {
   const place = await testOutbox(t);
@@ -42,9 +42,12 @@ test("a relay of many schemas reacts too", async (t) => {
   const { pool } = await tenantDatabase(t, ["a"]);
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
   const { logger } = keepLog();
-  await createInbox({ store, consumer: "accounting", logger }).process(payment("a", "m"), (_, { outbox }) => {
-    outbox.send({ destination: "mail", payload: "hello" });
-  });
+  await new TestRoute({ store, consumer: "accounting", logger }).process(
+    payment("a", "m"),
+    (_, { outbox }) => {
+      outbox.send({ destination: "mail", payload: "hello" });
+    },
+  );
   const long = again("429", { fault: "destination", pauseMs: 3_600_000 });
   const relay = createRelay({
     store,

@@ -72,7 +72,7 @@ async function start(t: TestContext, options: ConsumerModuleOptions, providers =
 }
 
 const typed = byType(
-  { paid: { schema: Paid, handle: injected(Books, "paid") } },
+  { paid: { validate: Paid, handler: injected(Books, "paid") } },
   { others: injected(Books, "any") },
 );
 

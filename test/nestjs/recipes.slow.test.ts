@@ -6,26 +6,43 @@ import { TransactionalAdapterTypeOrm } from "@nestjs-cls/transactional-adapter-t
 import { Global, Inject, Injectable, Module, type ModuleMetadata } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
 import { ClsModule, ClsService } from "nestjs-cls";
+import type pg from "pg";
 import { DataSource } from "typeorm";
-import { z } from "zod";
-import { sql, type HandlerContext, type Message, type MessageHandler } from "../../src/index.ts";
 import {
-  InboxHandler,
-  InboxModule,
+  defineConsumer,
+  sql,
+  type HandlerContext,
+  type Message,
+  type MessageHandler,
+} from "../../src/index.ts";
+import {
+  ConsumerModule,
+  injected,
   typeormRepositories,
-  type InboxHandlerOptions,
-  type InboxModuleOptions,
+  type ConsumerModuleOptions,
 } from "../../src/nestjs.ts";
-import { message, testInbox } from "../inbox/support.ts";
+import { message } from "../inbox/support.ts";
 import { testOrm } from "../orm/test-orm.ts";
 import { listSource } from "../inbox/waiting/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { until } from "../support/wait.ts";
 
-const accounting = { consumer: "accounting", source: "payments" };
 const note = (text: string) => sql`insert into applied (message_id) values (${text})`;
-const onePayment = { sources: { payments: () => listSource([message("p1")]) }, retry: { delayMs: 10 } };
+
+/** A consumer whose source has one payment. */
+const onePayment = (
+  name: string,
+  { pool, schema }: { pool: pg.Pool; schema: string },
+  handler: MessageHandler,
+) =>
+  defineConsumer({
+    name,
+    pool,
+    schema,
+    retry: { delayMs: 10 },
+    routes: { payments: { source: () => listSource([message("p1")]), handler } },
+  });
 
 async function start(t: Scope, metadata: ModuleMetadata): Promise<void> {
   @Global()
@@ -34,61 +51,6 @@ async function start(t: Scope, metadata: ModuleMetadata): Promise<void> {
   const app = await NestFactory.createApplicationContext(App, { logger: false, abortOnError: false });
   onTestEnd(t, () => app.close());
 }
-
-function method(options: Partial<InboxHandlerOptions>, handler: MessageHandler = () => undefined) {
-  class Payments {
-    @InboxHandler({ ...accounting, ...options })
-    handle(one: Message, context: HandlerContext): unknown {
-      return handler(one, context);
-    }
-  }
-  return Payments;
-}
-
-test("methods of several classes handle the types of one consumer, in the order of their key", async (t) => {
-  const { store, pool } = await testInbox(t);
-  const list = ["paid", "new", "closed", "paid"].map((type, i) =>
-    message(`m${i}`, { type, key: "a", payload: `${i}` }),
-  );
-  await start(t, {
-    imports: [InboxModule.forRoot({ store, sources: { payments: () => listSource(list) } })],
-    providers: [
-      method({ type: "paid", payloadSchema: z.number().transform((n) => `paid ${n}`) }, ({ data }) =>
-        note(data as string),
-      ),
-      method({ type: "closed" }, () => note("closed")),
-      method({}, () => note("other")),
-    ],
-  });
-  const { rows } = await until(
-    () => pool.query<{ message_id: string }>("select message_id from applied order by at"),
-    ({ rowCount }) => rowCount === 4,
-  );
-  assert.deepEqual(
-    rows.map((row) => row.message_id),
-    ["paid 0", "other", "closed", "paid 3"],
-  );
-});
-
-test("methods that contradict each other keep the application from starting", async (t) => {
-  const { store } = await testInbox(t);
-  const cases: readonly [Partial<InboxHandlerOptions>[], RegExp][] = [
-    [[{ type: "a" }], /needs a rule for other types/],
-    [[{ type: "a", others: "ignore" }, { type: "a" }], /a type of its own/],
-    [
-      [
-        { type: "a", others: "ignore" },
-        { type: "b", source: "refunds" },
-      ],
-      /differ in the option source/,
-    ],
-    [[{ type: "a", others: "ignore" }, {}], /Leave the option others out/],
-  ];
-  for (const [methods, error] of cases) {
-    const imports = [InboxModule.forRoot({ store, ...onePayment })];
-    await assert.rejects(start(t, { imports, providers: methods.map((options) => method(options)) }), error);
-  }
-});
 
 test("repositories join the transaction of their own message, and work as before outside handlers", async (t) => {
   const { orm, inboxWith, balance } = await testOrm(t, "TypeORM");
@@ -115,7 +77,7 @@ test("repositories join the transaction of their own message, and work as before
   assert.equal(await balance(), 58);
 });
 
-type Recipe = (orm: DataSource, cls: ClsService, host: TransactionHost) => InboxModuleOptions["around"];
+type Recipe = (orm: DataSource, cls: ClsService, host: TransactionHost) => ConsumerModuleOptions["around"];
 
 const transactional: Record<string, Recipe> = {
   typeormRepositories: (orm) => typeormRepositories(orm),
@@ -130,7 +92,7 @@ const transactional: Record<string, Recipe> = {
 
 for (const [name, around] of Object.entries(transactional)) {
   test(`@Transactional() joins the handler's transaction with ${name}`, async (t) => {
-    const { orm, store, balance, effects } = await testOrm(t, "TypeORM");
+    const { orm, pool, schema, balance, effects } = await testOrm(t, "TypeORM");
     let attempts = 0;
     @Injectable()
     class Payments {
@@ -141,7 +103,6 @@ for (const [name, around] of Object.entries(transactional)) {
         await this.host.tx.increment("account", { id: "a" }, "balance", 5);
       }
 
-      @InboxHandler(accounting)
       async credit(): Promise<unknown> {
         await this.add();
         if (++attempts === 1) throw new Error("not now");
@@ -152,13 +113,12 @@ for (const [name, around] of Object.entries(transactional)) {
     await start(t, {
       imports: [
         ClsModule.forRoot({ global: true, plugins: [new ClsPluginTransactional({ adapter })] }),
-        InboxModule.forRootAsync({
+        ConsumerModule.forRootAsync({
           inject: [DataSource, ClsService, TransactionHost],
           useFactory: (...parts: Parameters<Recipe>) => ({
-            store,
+            consumer: onePayment("accounting", { pool, schema }, injected(Payments, "credit")),
             orm,
             around: around(...parts),
-            ...onePayment,
           }),
         }),
       ],
@@ -180,7 +140,10 @@ for (const name of [
   "MikroORM",
 ] as const) {
   test(`${name} without the option orm: a change is not repeated, and a handler that only reads is retried`, async (t) => {
-    const { orm, store, transaction, add, join, balance, quarantined, effects } = await testOrm(t, name);
+    const { orm, pool, schema, transaction, add, join, balance, quarantined, effects } = await testOrm(
+      t,
+      name,
+    );
     const { logger, logged } = keepLog();
     const failsOnce =
       (work: (db: unknown) => Promise<unknown>, attempts = 0): MessageHandler =>
@@ -189,21 +152,22 @@ for (const name of [
         if (++attempts === 1) throw new Error("not now");
         return note("done");
       };
-    await start(t, {
-      imports: [InboxModule.forRoot({ store, logger, ...onePayment })],
-      providers: [
-        { provide: "orm", useValue: orm },
-        method(
-          { consumer: "writes" },
-          failsOnce((db) => add(db, "a")),
-        ),
-        method({ consumer: "reads" }, failsOnce(join)),
-        method(
-          { consumer: "on purpose", orm: false },
-          failsOnce((db) => add(db, "a")),
-        ),
-      ],
-    });
+    for (const [own, handler, more] of [
+      ["writes", failsOnce((db) => add(db, "a")), {}],
+      ["reads", failsOnce(join), {}],
+      ["on purpose", failsOnce((db) => add(db, "a")), { orm: false }],
+    ] as const) {
+      class Payments {
+        handle(one: Message, context: HandlerContext): unknown {
+          return handler(one, context);
+        }
+      }
+      const consumer = onePayment(own, { pool, schema }, injected(Payments, "handle"));
+      await start(t, {
+        imports: [ConsumerModule.forRoot({ consumer, logger, ...more })],
+        providers: [{ provide: "orm", useValue: orm }, Payments],
+      });
+    }
     await until(async () => ((await effects())["done"] ?? 0) + (await quarantined()).length >= 3);
     assert.deepEqual(
       [await balance(), (await quarantined()).map(({ code }) => code)],

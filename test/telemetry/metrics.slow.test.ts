@@ -218,6 +218,7 @@ test("names that a sender chose cannot add lines to the page", async (t) => {
   const sent = createMessage({ producer: 'a"} 1\nb\\', id: "1", payload: "" });
   publish("outcome", {
     consumer: "accounting",
+    route: "events",
     message: sent,
     outcome: "applied",
     error: undefined,

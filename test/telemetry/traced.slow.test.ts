@@ -8,7 +8,7 @@ import {
   type ReadableSpan,
 } from "@opentelemetry/sdk-trace-node";
 import { sqsLambda } from "../../src/sqs.ts";
-import { createMessage, PermanentError, type Message } from "../../src/index.ts";
+import { createMessage, defineConsumer, formats, PermanentError, type Message } from "../../src/index.ts";
 import { testOutbox } from "../support/outbox.ts";
 import { batch } from "../support/route.ts";
 import { sent, type Effect } from "../../src/relay.ts";
@@ -154,12 +154,22 @@ for (const [where, headers] of [
   });
 
 test("the X-Ray trace of an SQS message is where OpenTelemetry's propagator looks for it", async (t) => {
-  const { inbox } = await testInbox(t);
+  const { pool, schema } = await testInbox(t);
   const AWSTraceHeader = "Root=1-5759e988-bd862e3fe1be46a994272793;Parent=53995c3f42cd8ad8;Sampled=1";
   const seen: unknown[] = [];
-  const lambda = sqsLambda(inbox, ({ headers }) => void seen.push(headers["x-amzn-trace-id"]), {
-    producer: "shop",
+  const consumer = defineConsumer({
+    name: "accounting",
+    pool,
+    schema,
+    routes: {
+      payments: {
+        format: formats.sqs({ producer: "shop" }),
+        handler: ({ headers }) => void seen.push(headers["x-amzn-trace-id"]),
+      },
+    },
   });
+  onTestEnd(t, () => consumer.close());
+  const lambda = sqsLambda(consumer.route("payments"));
   const eventSourceARN = "arn:aws:sqs:eu-west-1:1:payments";
   await lambda({
     Records: [

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
+import { moduleHead } from "../cli/consumer-module.ts";
 import { runInbox } from "../cli/run-inbox.ts";
 import { testUrl } from "../support/postgres.ts";
 
@@ -11,8 +12,10 @@ test.after(() => rmSync(directory, { recursive: true, force: true }));
 
 const prepare = `
 export const prepare = (db) => db.query("create table account (id text primary key, balance int); insert into account values ('a', 100)");`;
+const declaration = `
+export default defineConsumer({ name: "wallet", pool, routes: { payments: { handler } } });`;
 const credit = `
-export default async (message, { tx }) => {
+const handler = async (message, { tx }) => {
   const { amount } = message.json();
   await tx.query("update account set balance = balance + $1", [amount]);
 };`;
@@ -21,7 +24,7 @@ const samples = [5, 7].map((amount) => `{"amount":${amount}}\n`).join("");
 async function certify(name: string, handler: string, messages = samples) {
   const file = join(directory, `${name}.mjs`);
   const list = join(directory, `${name}.ndjson`);
-  writeFileSync(file, handler + prepare);
+  writeFileSync(file, moduleHead + handler + prepare + declaration);
   writeFileSync(list, messages);
   const env = { DATABASE_URL: await testUrl() };
   return await runInbox(["certify", file, "--messages", list], { env });
@@ -31,7 +34,7 @@ test("inbox certify kills the process, and finds a handler that keeps payments i
   const { code, stdout } = await certify(
     "buffers",
     `let sum = 0, count = 0;
-    export default async (message, { tx }) => {
+    const handler = async (message, { tx }) => {
       sum += message.json().amount;
       if (++count % 2 > 0) return;
       await tx.query("update account set balance = balance + $1", [sum]);
@@ -43,15 +46,9 @@ test("inbox certify kills the process, and finds a handler that keeps payments i
 });
 
 test("inbox certify says that a handler ended its process", async () => {
-  const { code, stderr } = await certify("exits", "export default () => process.exit(0);");
+  const { code, stderr } = await certify("exits", "const handler = () => process.exit(0);");
   assert.match(stderr, /ended its process \(exit code 0\)/);
   assert.equal(code, 1);
-});
-
-test("inbox certify says what a module without a handler must export", async () => {
-  const { code, stderr } = await certify("empty", "");
-  assert.match(stderr, /exports no handler/);
-  assert.equal(code, 2);
 });
 
 test("inbox certify names the lines that are not messages", async () => {

@@ -129,6 +129,10 @@ test("the kit refuses a consumer that has not come from use", async () => {
   await assert.rejects(kit.drain({ relay: declared }), /kit\.use/);
 });
 
+test("drain refuses an option that it does not know", async () => {
+  await assert.rejects(kit.drain({ rely: billing } as never), /no option rely\. Did you mean relay\?/);
+});
+
 test("the kit refuses a pool or an ORM that leads to another database, and takes those that follow the URL", async (t) => {
   const [fixed, fixedJs] = [pool(server), postgresJs(server)];
   t.after(() => Promise.all([fixed.end(), fixedJs.end()]));

@@ -14,12 +14,6 @@ const module = `${consumer}
 export default consumer;
 export const prepare = (db: pg.Pool) =>
   db.query("create table account (id text primary key, balance int); insert into account values ('a', 100)");`;
-/** The ORM's type reaches the handler. */
-const typed = `
-import { certification } from "transactional-inbox/testing";
-import { DataSource } from "typeorm";
-const options = async (url: string) => ({ orm: await new DataSource({ type: "postgres", url }).initialize() });
-certification({ options, messages: [], prepare: () => undefined, handler: (_, { db }) => db.increment("account", {}, "balance", 1) });`;
 /** Both files in one. */
 const withConsumer = (file: string): string =>
   `${consumer}\n${file.replace(/^import .* "\.\/accounting\.js";\n/m, "")}`;
@@ -27,13 +21,7 @@ const program = withConsumer(tests);
 
 test("the examples of docs/testing.md and docs/operations/encryption.md compile under strict", () => {
   assert.deepEqual(
-    compileErrors([
-      withConsumer(kit),
-      program,
-      typed,
-      module,
-      ...examplesOf("docs/operations/encryption.md"),
-    ]),
+    compileErrors([withConsumer(kit), program, module, ...examplesOf("docs/operations/encryption.md")]),
     [],
   );
 });

@@ -2,14 +2,11 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import pg from "pg";
-import type { EntityManager } from "typeorm";
-import { idempotent, sql, versions, type MessageHandler } from "../../src/index.ts";
+import { DataSource, type EntityManager } from "typeorm";
+import { idempotent, sql, versions, type MessageHandler, type Setup } from "../../src/index.ts";
 import { batch } from "../support/route.ts";
-import type { CertificationOptions } from "../../src/testing.ts";
-import { openOrm } from "../orm/subjects.ts";
 import { testUrl } from "../support/postgres.ts";
-
-type Subject = Pick<CertificationOptions<undefined, unknown>, "handler" | "options">;
+import type { Subject } from "./support.ts";
 
 interface Payment {
   readonly account: string;
@@ -57,12 +54,18 @@ export const right: Readonly<Record<string, Subject>> = {
         "balance",
         read(message).amount,
       ),
-    options: async (url) => ({ orm: (await openOrm("TypeORM", { url, schema: "public" })).orm }),
+    options: {
+      async orm(_: unknown, { url, onClose }: Setup) {
+        const source = await new DataSource({ type: "postgres", url: url! }).initialize();
+        onClose(() => source.destroy());
+        return source;
+      },
+    },
   },
   "the newest version wins": {
     handler: (message) =>
       sql`update account set balance = ${read(message).amount} where id = ${read(message).account}`,
-    options: {
+    route: {
       protect: versions({
         entity: (message) => read(message).account,
         version: (message) => read(message).amount,
@@ -155,7 +158,7 @@ export const wrong: Readonly<Record<string, Mistake>> = {
   "counts without ids": {
     handler: (message) =>
       sql`update account set balance = balance + ${read(message).amount} where id = ${read(message).account}`,
-    options: { protect: idempotent() },
+    route: { protect: idempotent() },
     found: "delivered again",
     says: /delivered again changes the tables again[\s\S]*ids\(\)/,
   },

@@ -3,6 +3,7 @@ import test from "node:test";
 import { sql, type MessageHandler } from "../../src/index.ts";
 import { certification, type CertificationCase } from "../../src/testing.ts";
 import { testUrl } from "../support/postgres.ts";
+import { declaring } from "./support.ts";
 
 async function caseOf(
   name: string,
@@ -10,7 +11,7 @@ async function caseOf(
   ignore: string[] = [],
 ): Promise<CertificationCase> {
   const cases = certification({
-    handler,
+    ...declaring({ handler }),
     ignore,
     url: await testUrl(),
     messages: [{ payload: 1 }, { payload: 2 }],

@@ -2,17 +2,17 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { sql, type MessageHandler } from "../../src/index.ts";
 import { batch } from "../support/route.ts";
-import { certification, type CertificationOptions } from "../../src/testing.ts";
-import { common } from "./support.ts";
+import { certification } from "../../src/testing.ts";
+import { common, declaring, type Subject } from "./support.ts";
 
-async function sharingCase(subject: Pick<CertificationOptions, "handler" | "options">): Promise<void> {
+async function sharingCase(subject: Subject): Promise<void> {
   const messages = Array.from({ length: 10 }, (_, amount) => ({ payload: { amount } }));
-  const cases = certification({ ...(await common()), messages, ...subject });
+  const cases = certification({ ...(await common()), messages, ...declaring(subject) });
   await cases.find(({ name }) => name.includes("in one transaction"))!.run();
 }
 
 test("the sharing case puts all messages into one transaction, up to maxBatch", async () => {
-  for (const [options, expected] of [
+  for (const [route, expected] of [
     [{ maxTransactionMs: 1 }, [10]],
     [{ maxBatch: 7 }, [7, 3]],
     [{ transactions: "own" }, []],
@@ -22,7 +22,7 @@ test("the sharing case puts all messages into one transaction, up to maxBatch", 
       if (length > 1) sizes.push(length);
       return sql`update account set balance = balance + ${length}`;
     });
-    await sharingCase({ handler, options });
+    await sharingCase({ handler, route });
     assert.deepEqual(sizes, expected);
   }
 });
@@ -35,7 +35,7 @@ test("a handler that needs its own transaction fails the sharing case only if it
   ];
   await assert.doesNotReject(sharingCase({ handler }));
   await assert.rejects(
-    sharingCase({ handler, options: { transactions: "shared" } }),
+    sharingCase({ handler, route: { transactions: "shared" } }),
     /expected: id a, balance 110\s+found: +id a, balance 155/,
   );
 });

@@ -3,20 +3,19 @@ import { randomBytes } from "node:crypto";
 import { after, beforeEach, test } from "node:test";
 import pg from "pg";
 import { Webhook } from "standardwebhooks";
-import { httpReceiver } from "../../src/http.ts";
 import {
-  createInbox,
+  defineConsumer,
   postgres,
   retryIn,
   sql,
-  type InboxOptions,
   type MessageHandler,
+  type OwnDestination,
 } from "../../src/index.ts";
-import { again, sent, type DeliverFunction, type Relay } from "../../src/relay.ts";
-import { createRelay } from "../../src/relay/create-relay.ts";
-import { createTestKit, type TestWebhook } from "../../src/testing.ts";
+import { again, sent } from "../../src/relay.ts";
+import { createTestKit, type TestMessage, type TestWebhook } from "../../src/testing.ts";
 import { keepLog } from "../support/log.ts";
 import { testUrl } from "../support/postgres.ts";
+import { TestRoute } from "../support/route.ts";
 
 const kit = await createTestKit({
   url: await testUrl(),
@@ -35,21 +34,56 @@ after(kit.close);
 
 const hourMs = 3_600_000;
 const secret = "whsec_c2VjcmV0IG9mIGEgdGVzdA==";
-const inboxWith = (options: Partial<InboxOptions> = {}) =>
-  createInbox({
-    store: postgres(kit.pool),
-    consumer: "shop",
-    logger: keepLog().logger,
-    retry: { delayMs: hourMs, maxDelayMs: hourMs },
-    ...options,
-  });
+const common = {
+  name: "shop",
+  pool: (url: string) => new pg.Pool({ connectionString: url, max: 4, idleTimeoutMillis: 500 }),
+  logger: keepLog().logger,
+  retry: { delayMs: hourMs, maxDelayMs: hourMs },
+};
+
+/** The handler of each message, by its id. */
+const handlers = new Map<string, MessageHandler>();
+const routes = {
+  orders: { handler: ((message, context) => handlers.get(message.id)!(message, context)) as MessageHandler },
+};
+const unused = () => sent();
+const declared = defineConsumer({
+  ...common,
+  routes,
+  destinations: { email: unused, many: unused, files: unused, reminder: unused },
+});
+const shop = await kit.use(declared);
+
+function deliver(handler: MessageHandler, message: TestMessage, to = shop) {
+  handlers.set(message.id, handler);
+  return kit.deliver(to.route("orders"), message);
+}
+
+/** A consumer whose only destination is `email`. */
+const relayTo = (email: OwnDestination["deliver"], more: Partial<OwnDestination> = {}) =>
+  kit.use(
+    defineConsumer({
+      ...common,
+      name: "mailer",
+      destinations: { email: { deliver: email, ...more } as OwnDestination },
+    }),
+  );
+
+/** The route of a webhook. Each has its own consumer, because `drain` finds a stored message's route by its name. */
+const webhookRoute = async (name: string, route: object) =>
+  (
+    await kit.use(
+      defineConsumer({ ...common, name, routes: { hook: route as never }, destinations: { email: unused } }),
+    )
+  ).route("hook");
+
 const rows = async (text: string): Promise<unknown[]> => (await kit.pool.query<object>(text)).rows;
 const booked = async (): Promise<string[]> =>
   (await kit.pool.query<{ message: string }>("select message from booking order by id")).rows.map(
     (row) => row.message,
   );
 
-const book: MessageHandler<unknown, void> = ({ id }, { outbox }) => {
+const book: MessageHandler = ({ id }, { outbox }) => {
   outbox.send({ destination: "email", json: { paid: id } });
   return [
     sql`insert into booking (account, message) values (1, ${id})`,
@@ -59,18 +93,17 @@ const book: MessageHandler<unknown, void> = ({ id }, { outbox }) => {
 
 /** Fails so many times, and books from then on. */
 const failing =
-  (times: number): MessageHandler<unknown, void> =>
+  (times: number): MessageHandler =>
   (message, context) => {
     if (times-- > 0) throw new Error("not yet");
     return book(message, context);
   };
 
 test("reset restores rows and serial ids past triggers and foreign keys, and forgets ids, effects and failures", async () => {
-  const inbox = inboxWith();
   for (let round = 0; round < 2; round++) {
-    assert.equal((await kit.deliver(inbox, book, { id: "1", json: {} })).outcome, "applied");
-    assert.equal((await kit.deliver(inbox, book, { id: "1", json: {} })).outcome, "duplicate");
-    assert.equal((await kit.deliver(inbox, failing(1), { id: "2", json: {} })).attempts, 1);
+    assert.equal((await deliver(book, { id: "1", json: {} })).outcome, "applied");
+    assert.equal((await deliver(book, { id: "1", json: {} })).outcome, "duplicate");
+    assert.equal((await deliver(failing(1), { id: "2", json: {} })).attempts, 1);
     assert.deepEqual(await rows("select id from booking"), [{ id: 1 }]);
     assert.deepEqual(await rows(`insert into account ("Cents") values (0) returning id`), [{ id: 2 }]);
     await kit.reset();
@@ -81,17 +114,17 @@ test("reset restores rows and serial ids past triggers and foreign keys, and for
 });
 
 test("drain retries without the delay of an hour, in the order of a key", async () => {
-  const [inbox, handler] = [inboxWith(), failing(3)];
-  const first = await kit.deliver(inbox, handler, { id: "1", key: "a", json: {} });
+  const handler = failing(3);
+  const first = await deliver(handler, { id: "1", key: "a", json: {} });
   assert.deepEqual([first.outcome, first.error?.message], ["failed", "not yet"]);
-  assert.equal((await kit.deliver(inbox, handler, { id: "2", key: "a", json: {} })).outcome, "busy");
+  assert.equal((await deliver(handler, { id: "2", key: "a", json: {} })).outcome, "busy");
   assert.deepEqual(await kit.effects(), []);
   await kit.drain();
   assert.deepEqual(await booked(), ["1", "2"]);
 });
 
 test("drain ends with a message in quarantine when its attempts are used up", async () => {
-  await kit.deliver(inboxWith(), failing(Infinity), { id: "1", json: {} });
+  await deliver(failing(Infinity), { id: "1", json: {} });
   await kit.drain();
   assert.deepEqual(await rows("select state, last_code from inbox.waiting"), [
     { state: "quarantined", last_code: "attempts-exhausted" },
@@ -99,29 +132,30 @@ test("drain ends with a message in quarantine when its attempts are used up", as
 });
 
 test("with maxOutageMs 0, five messages that all fail end in quarantine", async () => {
-  const deliverFive = async (inbox: ReturnType<typeof inboxWith>): Promise<void> => {
-    for (let id = 0; id < 5; id++) await kit.deliver(inbox, failing(Infinity), { id: `${id}`, json: {} });
-  };
-  await deliverFive(inboxWith({ retry: { maxOutageMs: 0, maxAttempts: 3 } }));
+  const impatient = await kit.use(declared.with({ retry: { maxOutageMs: 0, maxAttempts: 3 } }));
+  for (let id = 0; id < 5; id++) await deliver(failing(Infinity), { id: `${id}`, json: {} }, impatient);
   await kit.drain();
   assert.equal((await rows("select from inbox.waiting where state = 'quarantined'")).length, 5);
 });
 
 test("drain rejects if a stored message has no worker", async () => {
-  await inboxWith({ consumer: "archive" }).accept({ producer: "shop", id: "1", json: {} });
-  await assert.rejects(kit.drain(), /knows no handler/);
-  await kit.deliver(inboxWith(), book, { id: "2", json: {} });
-  await assert.rejects(kit.drain(), /knows no handler/);
+  await new TestRoute({ store: postgres(kit.pool), consumer: "archive" }).accept({
+    producer: "shop",
+    id: "1",
+    json: {},
+  });
+  await assert.rejects(kit.drain(), /no route takes them/);
+  await deliver(book, { id: "2", json: {} });
+  await assert.rejects(kit.drain(), /no route takes them/);
 });
 
 test("drain gives up on a message that is put off forever, at its sender or stored", async () => {
-  const inbox = inboxWith();
-  await kit.deliver(inbox, () => retryIn(hourMs), { id: "1", json: {} });
+  await deliver(() => retryIn(hourMs), { id: "1", json: {} });
   await assert.rejects(kit.drain(), /gave up.*100 tries/);
   await kit.reset();
-  await inbox.accept({ producer: "shop", id: "2", json: {} });
-  const drained = kit.drain({ work: (options) => inbox.work(() => retryIn(hourMs), options) });
-  await assert.rejects(drained, /gave up.*100 tries/);
+  handlers.set("2", () => retryIn(hourMs));
+  await shop.route("orders").accept({ producer: "shop", id: "2", json: {} });
+  await assert.rejects(kit.drain(), /gave up.*100 tries/);
 });
 
 for (const scheme of ["standard-webhooks", "stripe", "github", "shopify"] as const) {
@@ -131,10 +165,9 @@ for (const scheme of ["standard-webhooks", "stripe", "github", "shopify"] as con
       : { scheme, secret, id: "evt_1", json: { é: 1 } };
 
   test(`a webhook of ${scheme} is signed, and drain repeats it until it is applied once`, async () => {
-    const receiver = httpReceiver({
-      inbox: inboxWith(),
-      identity: scheme,
-      verify: { scheme, secret },
+    const receiver = await webhookRoute(scheme, {
+      format: scheme,
+      webhook: { verify: { scheme, secret } },
       handler: failing(3),
     });
     assert.equal((await kit.webhook(receiver, { ...webhook, secret: "whsec_b3RoZXI=" })).status, 401);
@@ -146,10 +179,9 @@ for (const scheme of ["standard-webhooks", "stripe", "github", "shopify"] as con
 }
 
 test("drain quarantines a stored webhook that keeps failing, without waiting for days", async () => {
-  const receiver = httpReceiver({
-    inbox: inboxWith(),
-    identity: "github",
-    verify: false,
+  const receiver = await webhookRoute("unsigned", {
+    format: "github",
+    webhook: { verify: false },
     handler: failing(Infinity),
   });
   await kit.webhook(receiver, { scheme: "github", secret, id: "evt_1", json: {} });
@@ -198,12 +230,12 @@ test("effects are values in the order of their requests, also many of one handle
   const request: MessageHandler = (_, { outbox }) => {
     for (const n of many) outbox.send({ destination: "many", json: n });
   };
-  await kit.deliver(inboxWith(), request, { id: "1", json: {} });
+  await deliver(request, { id: "1", json: {} });
   const others: MessageHandler = (_, { outbox }) => {
     outbox.send({ destination: "email", id: "a", key: "k", type: "t", json: { to: "é" } });
     outbox.send({ destination: "files", payload: Uint8Array.of(255), delayMs: hourMs });
   };
-  await kit.deliver(inboxWith(), others, { id: "2", json: {} });
+  await deliver(others, { id: "2", json: {} });
   await kit.drain();
   const effects = await kit.effects();
   const [mail, file] = effects.splice(20);
@@ -227,26 +259,18 @@ test("effects are values in the order of their requests, also many of one handle
 });
 
 test("drain skips the delays of a relay", async () => {
-  await kit.deliver(inboxWith(), book, { id: "1", json: {} });
+  await deliver(book, { id: "1", json: {} });
   const attempts: number[] = [];
-  const email = {
-    retry: { delayMs: hourMs, maxDelayMs: hourMs },
-    async deliver({ attempt }: { attempt: number }) {
+  const relay = await relayTo(
+    ({ attempt }) => {
       if (attempts.push(attempt) < 3) throw new Error("not yet");
       return sent();
     },
-  };
-  await using relay = createRelay({
-    store: postgres(kit.pool),
-    destinations: { email },
-    logger: keepLog().logger,
-  });
+    { retry: { delayMs: hourMs, maxDelayMs: hourMs } },
+  );
   await kit.drain({ relay });
   assert.deepEqual([attempts, await kit.effects()], [[1, 2, 3], []]);
 });
-
-const relayTo = (email: DeliverFunction): Relay =>
-  createRelay({ store: postgres(kit.pool), destinations: { email }, logger: keepLog().logger });
 
 test("drain starts the relay after the last retry, so the effect of a retried handler is sent", async () => {
   const events: string[] = [];
@@ -254,30 +278,26 @@ test("drain starts the relay after the last retry, so the effect of a retried ha
     if (events.push("handler") < 3) throw new Error("not yet");
     outbox.send({ destination: "email", json: {} });
   };
-  await kit.deliver(inboxWith(), flaky, { id: "1", json: {} });
-  const relay = relayTo(() => {
+  await deliver(flaky, { id: "1", json: {} });
+  const relay = await relayTo(() => {
     events.push("mail");
     return sent();
   });
-  const start: Relay["start"] = (options) => {
-    events.push("start");
-    return relay.start(options);
-  };
-  await kit.drain({ relay: { ...relay, start } });
-  assert.deepEqual([events, await kit.effects()], [["handler", "handler", "handler", "start", "mail"], []]);
+  await kit.drain({ relay });
+  assert.deepEqual([events, await kit.effects()], [["handler", "handler", "handler", "mail"], []]);
 });
 
 const hourOff = again("down", { fault: "destination", pauseMs: hourMs });
 const mail: MessageHandler = (_, { outbox }) => outbox.send({ destination: "email", json: {} });
 
-test("drain retries what a destination delivers to the kit, and rejects for a destination that the relay lacks", async () => {
+test("drain retries what a destination delivers to the kit, and rejects for a destination that the consumer lacks", async () => {
   const later: MessageHandler = (_, { outbox }) => {
     outbox.send({ destination: "email", json: {} });
     outbox.send({ destination: "reminder", json: {}, delayMs: hourMs });
   };
-  await kit.deliver(inboxWith(), later, { id: "1", json: {} });
-  const relay = relayTo(async () => void (await kit.deliver(inboxWith(), failing(1), { id: "2", json: {} })));
-  await assert.rejects(kit.drain({ relay }), /Effects wait for "reminder", but the relay has no such/);
+  await deliver(later, { id: "1", json: {} });
+  const relay = await relayTo(async () => (await deliver(failing(1), { id: "2", json: {} }), sent()));
+  await assert.rejects(kit.drain({ relay }), /Effects wait for "reminder", but the consumer has no such/);
   assert.deepEqual(await booked(), ["2"]);
   assert.deepEqual(await rows("select queue from inbox.waiting where due_at > now()"), [
     { queue: ">reminder" },
@@ -285,51 +305,50 @@ test("drain retries what a destination delivers to the kit, and rejects for a de
 });
 
 test("drain rejects if a message that a destination has delivered leaves an effect unsent", async () => {
-  await kit.deliver(inboxWith(), mail, { id: "1", json: {} });
+  await deliver(mail, { id: "1", json: {} });
   let isFirst = true;
   const mailsLater: MessageHandler = (message, context) => {
     if (!isFirst) return mail(message, context);
     isFirst = false;
     throw new Error("Not yet.");
   };
-  const relay = relayTo(async () => void (await kit.deliver(inboxWith(), mailsLater, { id: "2", json: {} })));
+  const relay = await relayTo(async () => (await deliver(mailsLater, { id: "2", json: {} }), sent()));
   await assert.rejects(kit.drain({ relay }), /requested while the relay ran/);
   let mails = 0;
-  await kit.drain({ relay: relayTo(() => void mails++) });
+  await kit.drain({ relay: await relayTo(() => (mails++, sent())) });
   assert.equal(mails, 1);
 });
 
-test("drain rejects for a misspelt destination of a bundle, and for a relay that was stopped", async () => {
+test("drain rejects for a bundle of effects whose destination the consumer lacks", async () => {
   const many: MessageHandler = (_, { outbox }) => {
-    for (let n = 0; n < 20; n++) outbox.send({ destination: "emial", json: n });
+    for (let n = 0; n < 20; n++) outbox.send({ destination: "many", json: n });
   };
-  await kit.deliver(inboxWith(), many, { id: "1", json: {} });
-  const relay = relayTo(() => sent());
-  await assert.rejects(kit.drain({ relay }), /Effects wait for "emial"/);
-  await assert.rejects(kit.drain({ relay }), { code: "invalid-option", message: /was stopped/ });
+  await deliver(many, { id: "1", json: {} });
+  const relay = await relayTo(() => sent());
+  await assert.rejects(kit.drain({ relay }), /Effects wait for "many"/);
 });
 
 test("drain skips the pauses of a destination", async () => {
-  for (let id = 0; id < 8; id++) await kit.deliver(inboxWith(), mail, { id: `${id}`, json: {} });
+  for (let id = 0; id < 8; id++) await deliver(mail, { id: `${id}`, json: {} });
   let calls = 0;
-  await kit.drain({ relay: relayTo(() => (++calls <= 13 ? hourOff : sent())) });
+  await kit.drain({ relay: await relayTo(() => (++calls <= 13 ? hourOff : sent())) });
   assert.deepEqual([calls, await kit.effects()], [13 + 8, []]);
 });
 
 for (const limit of [{ max: 2 }, { maxPerTenant: 2 }])
   test(`drain does not wait for the rate limit ${JSON.stringify(limit)}`, async () => {
-    for (let id = 0; id < 8; id++) await kit.deliver(inboxWith(), mail, { id: `${id}`, json: {} });
+    for (let id = 0; id < 8; id++) await deliver(mail, { id: `${id}`, json: {} });
     let calls = 0;
-    const email = { deliver: async () => sent(++calls), rateLimit: { ...limit, perMs: 3_600_000 } };
-    await kit.drain({ relay: createRelay({ store: postgres(kit.pool), destinations: { email } }) });
+    const relay = await relayTo(() => sent(++calls), { rateLimit: { ...limit, perMs: 3_600_000 } });
+    await kit.drain({ relay });
     assert.deepEqual([calls, await kit.effects()], [8, []]);
   });
 
 test("drain gives up on a destination that stays down, after 100 real calls for all its effects", async () => {
-  for (let id = 0; id < 8; id++) await kit.deliver(inboxWith(), mail, { id: `${id}`, json: {} });
-  const relay = relayTo(() => hourOff);
+  for (let id = 0; id < 8; id++) await deliver(mail, { id: `${id}`, json: {} });
+  let failed = 0;
+  const relay = await relayTo(() => (failed++, hourOff));
   await assert.rejects(kit.drain({ relay }), /gave up.*100 tries.*down.*all effects of a destination/);
-  const { failed } = relay.health()["email"]!;
   assert.ok(failed >= 100 && failed < 400, String(failed));
 });
 
@@ -337,11 +356,9 @@ test("a kit reads encrypted effects with payloadKeys, and drops its database whe
   const key = { id: "1", key: randomBytes(32) };
   const payloadKeys = { current: () => key, byId: () => key };
   const own = await createTestKit({ url: await testUrl(), payloadKeys });
-  const inbox = createInbox({ store: postgres(own.pool, { payloadKeys }), consumer: "shop" });
-  await own.deliver(inbox, (_, { outbox }) => outbox.send({ destination: "email", json: 5 }), {
-    id: "1",
-    json: {},
-  });
+  const sealed = await own.use(declared.with({ payloadKeys }));
+  handlers.set("1", (_, { outbox }) => outbox.send({ destination: "email", json: 5 }));
+  await own.deliver(sealed.route("orders"), { id: "1", json: {} });
   assert.deepEqual(
     (await own.effects()).map(({ json }) => json),
     [5],
