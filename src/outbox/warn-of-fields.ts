@@ -1,5 +1,6 @@
 import { property } from "../message/property.ts";
 import { showValue } from "../message/show-value.ts";
+import { nearestName } from "../options/unknown-names.ts";
 
 const warnedOf = new Set<string>();
 const mostWarnings = 100;
@@ -13,7 +14,9 @@ export function warnOfFields(path: string, given: object, known: object): void {
     if (Object.hasOwn(known, name) || property(given, name) === undefined) continue;
     if (warnedOf.has(path + name) || warnedOf.size >= mostWarnings) continue;
     warnedOf.add(path + name);
-    const text = `There is no option ${path}${showValue(name).slice(1, -1)}. It is ignored.`;
+    const { nearest, edits } = nearestName(name, known);
+    const question = edits <= 3 ? ` Did you mean ${nearest}?` : "";
+    const text = `There is no option ${path}${showValue(name).slice(1, -1)}. It is ignored.${question}`;
     process.emitWarning(text, { code: "INBOX_OPTION" });
   }
 }

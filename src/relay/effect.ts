@@ -1,11 +1,11 @@
 import { InboxError } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
 import { decodeUtf8, withoutByteOrderMark } from "../message/utf8.ts";
-import type { AsJson } from "../outbox/destinations.ts";
 import { digestToSend } from "../store/converted-effect.ts";
 import { familyDigest } from "../store/effects/shared-ids.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { parseJson } from "../util/parse-json.ts";
+import type { AsJson } from "./as-json.ts";
 
 /** An effect as its destination gets it. `Json`: the type of the `json` that it was requested with. */
 export interface Effect<Json = unknown> {

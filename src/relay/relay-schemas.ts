@@ -123,9 +123,6 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
       destinations: Object.keys(destinations),
     }),
     ...skippable(workers),
-    wake() {
-      for (const [schema, { relay }] of relays) if (relay.isBusy) poller.lookIn(schema, 0);
-    },
     health,
   };
 }

@@ -38,7 +38,7 @@ async function service(t: Scope, tenants: readonly string[]) {
 
 test("a call serves every schema that is not paused, and what was kept before a schema existed", async (t) => {
   const { pool, store, inbox, mails, call } = await service(t, ["a", "b", "idle", "paused"]);
-  await inbox.accept(["a", "b", "paused", "new"].map((tenant) => payment(tenant, "now")));
+  for (const tenant of ["a", "b", "paused", "new"]) await inbox.accept(payment(tenant, "now"));
   await inbox.accept(payment("b", "later"));
   await createAdmin({ store: store.storeOf("tenant_paused") }).pause("accounting", {
     by: "test",
@@ -65,7 +65,7 @@ test("a call serves every schema that is not paused, and what was kept before a 
 
 test("a schema that is locked keeps a call from no other schema, and the call says so", async (t) => {
   const { pool, inbox, mails, call } = await service(t, ["a", "locked"]);
-  await inbox.accept(["a", "locked"].map((tenant) => payment(tenant, "now")));
+  for (const tenant of ["a", "locked"]) await inbox.accept(payment(tenant, "now"));
   const unlock = await lockTenant(t, pool, "locked");
   await assert.rejects(call(), /tenant_locked/);
   assert.deepEqual(mails, ["a now"]);
