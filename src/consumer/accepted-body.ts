@@ -50,7 +50,7 @@ export function acceptanceOf(schema: StandardSchemaV1, { destination, payload }:
   return `accepted ${placesText(places)}`;
 }
 
-/** The parts that cannot be checked as JSON, as `acceptanceOf` wrote them. Earlier releases and `createOutbox` store none. */
+/** The parts that cannot be checked as JSON, as `acceptanceOf` wrote them. Effects of earlier releases may have none. */
 export function uncheckedPlaces(stored: string | undefined): readonly Place[] {
   const [, places] = /^accepted (\[.*\])$/s.exec(stored ?? "") ?? [];
   return places === undefined ? [] : (JSON.parse(places) as Place[]);

@@ -13,7 +13,7 @@ export interface TallyParts {
   readonly consumer: string;
   readonly everyMs: number;
   readonly log: Log;
-  /** Set for a declared consumer. The watch writes and reads its samples whenever the counts are written. */
+  /** Missing for a detour. The watch writes and reads its samples whenever the counts are written. */
   readonly watch?: RouteWatch | undefined;
 }
 

@@ -42,8 +42,7 @@ export class RouteReport {
     const isNew = text !== this.#told;
     if (isDue || isNew) await reportTaker(store, this.#workerId, taker);
     this.#told = text;
-    // A worker with `untilDrained` may end before the first regular look.
-    if (isDue || (isNew && taker.leaves !== undefined)) await this.warnOfUnrouted();
+    if (isDue) await this.warnOfUnrouted();
   }
 
   /** Also for a run that ends before the first regular look. */

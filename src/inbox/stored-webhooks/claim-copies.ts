@@ -42,7 +42,7 @@ export function withCopies(from: Claiming<ClaimTransaction>, asksAlways: boolean
   };
 }
 
-/** `claimById` for the routes of a declared consumer. */
+/** `claimById`, which also lets a repeated webhook take the place of its copy. */
 export const claimByIdOrCopy: Claiming = withCopies(claimById, false);
 
 const hasCopy = ({ copy }: Item): boolean => copy !== undefined;

@@ -18,7 +18,7 @@ type OnHint = (schema: string) => void;
 
 /**
  * Watches the database for the workers of a consumer in this process: the heartbeat, the listener and the poll. It runs from the
- * first `join` to the last `leave`. The routes of a declared consumer share one watch. Any other worker has its own.
+ * first `join` to the last `leave`. The routes of a consumer share one watch. A worker of a scheduled call has its own.
  */
 export class ConsumerWatch {
   readonly guard: CrashGuard;
