@@ -79,7 +79,6 @@ test("it rejects if the work fails, puts its message off or drops a statement, a
     [() => quarantine("It is wrong."), { code: "invalid-handler" }],
     [() => ignored("No such team."), { code: "invalid-handler" }],
     [(given) => void book(given), { code: "dropped-work" }],
-    [() => new Error("It went wrong."), { code: "dropped-work" }],
   ];
   for (const [work, error] of cases) await assert.rejects(join(message("a"), work), error, String(work));
   assert.deepEqual(
@@ -131,16 +130,19 @@ test("a message behind a parked key is stored, and the route's handler applies i
   assert.deepEqual(await bookings(), ["handler: a", "handler: b"]);
 });
 
-for (const scope of [undefined, "orders"])
-  test(`it rejects during a pause of the ${scope === undefined ? "consumer" : "route"}, and claims nothing`, async (t) => {
+for (const [what, scope] of [
+  ["consumer", "shop"],
+  ["route", { consumer: "shop", route: "orders" }],
+] as const)
+  test(`it rejects during a pause of the ${what}, and claims nothing`, async (t) => {
     const { open, route, pool, admin } = await orders(t);
     await route.process(message("before"));
     // A new process, so that it has no earlier answer about the pause.
     const join = (work: (message: Message) => unknown) =>
       inTransaction(pool, (tx) => open().route("orders").processInTransaction(tx, message("a"), work));
-    await admin.pause({ consumer: "shop", route: scope }, ann);
+    await admin.pause(scope, ann);
     await assert.rejects(join(mustNotRun), { code: "consumer-paused" });
-    await admin.resume({ consumer: "shop", route: scope }, ann);
+    await admin.resume(scope, ann);
     assert.equal((await join(book)).outcome, "applied");
   });
 

@@ -101,8 +101,9 @@ test("with very many waiting messages, the oldest wait of their route is shown a
 
 test("a decision about a route leaves the entries of other routes and consumers alone", async (t) => {
   const { inbox, admin, store, pool } = await troubled(t);
-  // Its route has the name that the route refunds had before.
+  // Its source has the name that the route refunds had before. Release 0.12.0 recorded no route for a program without routes.
   await new TestRoute({ store, consumer: "mail", route: "returns" }).process(message("mail-1"), refuse);
+  await pool.query("delete from inbox.declared_route where consumer = 'mail'");
   assert.match(
     (await inbox("quarantine", "retry", "--all", "--why", "x")).stderr,
     /2 of the route payments, 1 of the route refunds/,
@@ -121,13 +122,8 @@ test("a decision about a route leaves the entries of other routes and consumers 
   assert.deepEqual((await admin.decisions())[0]!.subject, { route: "refunds" });
   assert.equal((await admin.decideMany("retry", { route: "payments" }, { ...ann, expected: 2 })).done, 2);
   const [left, another] = await admin.listQuarantine();
-  assert.deepEqual(
-    [left?.messageId, left?.source, left?.route, another],
-    ["mail-1", "returns", "returns", undefined],
-  );
-  // Release 0.12.0 recorded no route for a program without routes.
-  await pool.query("delete from inbox.declared_route where consumer = 'mail'");
-  assert.ok(!("route" in (await admin.listQuarantine())[0]!));
+  assert.deepEqual([left?.messageId, left?.source, another], ["mail-1", "returns", undefined]);
+  assert.ok(!("route" in left!));
   assert.doesNotMatch((await inbox("quarantine", "list")).stdout, /route/);
 });
 

@@ -1,37 +1,39 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import pg from "pg";
 import {
+  byType,
   createMessage,
   defineConsumer,
+  formats,
   idempotent,
   offsets,
   retryIn,
   versions,
   type Protection,
   type Source,
-  type Store,
 } from "../../src/index.ts";
 import { message, recordEffect, testInbox } from "./support.ts";
-import { createSealer } from "../../src/store/sealer.ts";
-import { TestRoute } from "../support/route.ts";
+import { openRouteOf } from "../../src/consumer/route.ts";
 
-const store = {
-  connect: () => undefined,
-  driver: { maxConnections: 10 },
-  sealer: createSealer(undefined),
-} as unknown as Store;
+/** Opens a consumer with one route. Its pool never connects. */
+async function open(options: object = {}, route: object = {}) {
+  const routes = { events: { handler: recordEffect, ...route } };
+  const consumer = defineConsumer({ name: "c", pool: new pg.Pool({ max: 10 }), routes, ...options });
+  await openRouteOf(consumer.route("events"));
+  return consumer;
+}
 
+const refused = (message: RegExp) => ({ code: "invalid-option", message });
 const byVersion = versions({ entity: ({ key }) => key, version: () => 1 });
 
-test("refuses options that break their rule, naming field, rule and value", () => {
+test("refuses options that break their rule, naming field, rule and value", async () => {
   const wrong: readonly (readonly [object, RegExp])[] = [
-    [{ store: undefined }, /store must be a store, such as postgres\(pool\)/],
-    [{ store: { connect: () => undefined } }, /store must be a store/],
-    [{ consumer: "" }, /consumer must be a text of 1 to 128 bytes without NUL; got ""/],
-    [{ consumer: undefined }, /consumer must be a text .*; got undefined/],
-    [{ consumer: "a\0b" }, /consumer must be a text/],
-    [{ consumer: "é".repeat(65) }, /consumer must be a text/],
-    [{ consumer: "\ud800" }, /consumer must be a text/],
+    [{ name: "" }, /name must be a text of 1 to 128 bytes without NUL; got ""/],
+    [{ name: undefined }, /name must be a text .*; got undefined/],
+    [{ name: "a\0b" }, /name must be a text/],
+    [{ name: "é".repeat(65) }, /name must be a text/],
+    [{ name: "\ud800" }, /name must be a text/],
     [{ handlerVersion: "" }, /handlerVersion must be a text/],
     [{ lanes: 0 }, /lanes must be a whole number from 1 to 256; got 0/],
     [{ lanes: 1.5 }, /lanes must be a whole number .*; got 1.5/],
@@ -59,33 +61,53 @@ test("refuses options that break their rule, naming field, rule and value", () =
     [{ fingerprint: { by: "md5" } }, /fingerprint\.by must be/],
     [{ fingerprint: { by: "json", except: ["sentAt"] } }, /fingerprint\.except\[0\]/],
   ];
-  for (const [options, text] of wrong) {
-    const make = () => new TestRoute({ store, consumer: "c", ...options });
-    assert.throws(make, { code: "invalid-option", message: text }, JSON.stringify(options));
-  }
+  for (const [options, text] of wrong)
+    await assert.rejects(open(options), refused(text), JSON.stringify(options));
 });
 
-test("refuses options of a run that break their rules, at once", () => {
-  const inbox = new TestRoute({ store, consumer: "c" });
-  const run = (options: object) => () => inbox.run({} as Source, () => undefined, options);
-  assert.throws(run({ mode: "later" }), {
-    code: "invalid-option",
-    message: /mode must be one of inline, store-first; got "later"/,
-  });
-  assert.throws(run({ maxInhand: 5 }), {
-    code: "invalid-option",
-    message: "There is no option maxInhand. Did you mean maxInHand?",
-  });
-  assert.throws(run({ workerLeaseMs: 5 }), {
-    code: "invalid-option",
-    message: /workerLeaseMs must be a whole/,
-  });
-  const work = (options: object) => () => inbox.work(() => undefined, options);
-  assert.throws(work({ stopTimeoutMs: -1 }), {
-    code: "invalid-option",
-    message: /stopTimeoutMs must be a whole/,
-  });
-  assert.throws(work({ maxInHand: 5 }), { code: "invalid-option", message: /no option maxInHand/ });
+test("refuses options of a run that break their rules", async () => {
+  for (const [opening, text] of [
+    [() => open({}, { mode: "later" }), /mode must be one of inline, store-first; got "later"/],
+    [() => open({}, { maxInHand: -1 }), /maxInHand must be a whole/],
+    [
+      () => open({}, { kept: "40d" }),
+      /kept must be a function, such as async \(\) => kafkaFacts\(topic, config\)/,
+    ],
+    [() => open({ workerLeaseMs: 5 }), /workerLeaseMs must be a whole/],
+    [() => open({ stopTimeoutMs: -1 }), /stopTimeoutMs must be a whole/],
+    [() => open({ stalledAfterMs: "1m" }), /stalledAfterMs must be a whole/],
+  ] as const)
+    await assert.rejects(opening, refused(text), String(text));
+});
+
+test("a misspelt name throws in each options object of a consumer, and the error suggests the right one", async () => {
+  const consumer = await open();
+  const hook = { format: formats.json({ producer: "shop", idPath: "/id" }) };
+  const calls: Record<string, () => unknown> = {
+    retention: () => open({ retension: "90d" }),
+    maxInHand: () => open({}, { maxInhand: 5 }),
+    delayMs: () => open({}, { retry: { delayMS: 5 } }),
+    producer: () => open({ outbox: { produser: "shop" } }),
+    except: () => open({ fingerprint: { by: "json", exept: [] } }),
+    keepFailed: () => open({}, { ...hook, webhook: { verify: false, keepFaild: true } }),
+    codes: () =>
+      open(
+        { destinations: { dead: () => assert.fail() } },
+        { deadLetters: { destination: "dead", code: [] } },
+      ),
+    rateLimit: () =>
+      open({ destinations: { mail: { deliver: () => assert.fail(), ratelimit: { max: 1 } } } }),
+    expectNext: () => versions({ entity: () => "a", version: () => 1, expectsNext: true } as never),
+    topicIds: () => offsets({ topicIDs: {} } as never),
+    others: () => byType({ paid: recordEffect }, { others: "ignore", other: "ignore" } as never),
+    validate: () => byType({ paid: { validat: {}, handler: recordEffect } } as never, { others: "ignore" }),
+    url: () => consumer.with({ urls: "" } as never),
+    signals: () => consumer.start({ port: false, signal: false } as never),
+    everyMs: () => consumer.runDue({ timeLimitMs: 1_000, everyMS: 1_000 } as never),
+    values: () => consumer.route("events").dryRun(message("m"), { value: true } as never),
+  };
+  for (const [name, call] of Object.entries(calls))
+    await assert.rejects(async () => call(), refused(new RegExp(`Did you mean [\\w.]*${name}\\?`)), name);
 });
 
 test("refuses a handler that is missing, because its messages would run forever", () => {
@@ -99,27 +121,23 @@ test("refuses a handler that is missing, because its messages would run forever"
 test("refuses a protection that cannot work, at once", async () => {
   const source = { name: "files" } as Source;
   const log = { name: "kafka:payments", byOffset: true } as Source;
-  const run = (protect: Protection | undefined, from: Source) => () =>
-    new TestRoute({ store, consumer: "c", protect }).run(from, () => undefined);
-  const refused = (message: RegExp) => ({ code: "invalid-option", message });
-  assert.throws(run(offsets(), source), refused(/needs a log without ids, and files is not one/));
-  assert.throws(run(undefined, log), refused(/kafka:payments does not say how to find the id/));
-  assert.throws(run(byVersion, log), refused(/protect: versions\(\) needs it/));
+  const routeWith = async (protect: Protection | undefined) => (await open({ protect })).route("events");
+  const run = async (protect: Protection | undefined, from: Source) =>
+    (await routeWith(protect)).run(() => ({ ...from, start: () => assert.fail("It must not start.") }));
+  await assert.rejects(run(offsets(), source), refused(/needs a log without ids, and files is not one/));
+  await assert.rejects(run(undefined, log), refused(/kafka:payments does not say how to find the id/));
+  await assert.rejects(run(byVersion, log), refused(/protect: versions\(\) needs it/));
   assert.throws(() => versions(undefined as never), refused(/versions needs an object of options/));
   assert.throws(() => versions({ entity: "/sku" } as never), refused(/entity must be a function/));
-  assert.throws(() => versions({ ...byVersion, expectsNext: true } as never), refused(/versions: /));
-  const caller = (protect: Protection) => new TestRoute({ store, consumer: "c", protect });
-  await assert.rejects(caller(offsets()).process(message("m"), recordEffect), refused(/process needs ids/));
+  await assert.rejects((await routeWith(offsets())).process(message("m")), refused(/process needs ids/));
   await assert.rejects(
-    caller(idempotent()).processInTransaction({}, message("m"), () => 1),
+    (await routeWith(idempotent())).processInTransaction({}, message("m"), () => 1),
     refused(/processInTransaction has nothing to claim/),
   );
 });
 
-test("takes the defaults with a pool of any size", () => {
-  for (const maxConnections of [undefined, 1, 2, 100]) {
-    new TestRoute({ store: { ...store, driver: { ...store.driver, maxConnections } }, consumer: "c" });
-  }
+test("takes the defaults with a pool of any size", async () => {
+  for (const max of [1, 2, 100]) await assert.doesNotReject(open({ pool: new pg.Pool({ max }) }));
 });
 
 test("refuses a wait that is no time", () => {

@@ -2,33 +2,23 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import pg from "pg";
 import { edifact, x12 } from "../../src/edi.ts";
-import { createAdmin, formats, ndjson, postgres } from "../../src/index.ts";
+import { createAdmin, defineConsumer, formats, ndjson, postgres } from "../../src/index.ts";
 import { httpDestination } from "../../src/relay.ts";
-import { TestRoute } from "../support/route.ts";
 
 // It never connects.
-const store = postgres(new pg.Pool());
+const pool = new pg.Pool();
+const store = postgres(pool);
+const openAs = (name: string) =>
+  defineConsumer({ name, pool, routes: { events: { handler: () => undefined } } });
 
-test("an option that would change ids or switch off a limit is refused by its name", () => {
-  const run = (options: object): unknown =>
-    new TestRoute({ store, consumer: "a" }).run(
-      ndjson({ from: "f", identity: "stripe" }),
-      () => undefined,
-      options,
-    );
+test("an option that would change ids is refused by its name", () => {
   for (const [call, message] of [
     [() => formats.sqs({ idpath: "/id" } as never), /Did you mean idPath/],
     [() => ndjson({ from: "f", identity: "stripe", tennant: "a" } as never), /Did you mean tenant/],
     [() => edifact({ period: "Year" as never }), /period must be one of/],
     [() => x12({ unit: "Interchange" as never }), /unit must be one of/],
     [() => formats.github({ producer: "shop\n" }), /producer .* white space/],
-    [() => new TestRoute({ store, consumer: "accounting\r" }), /consumer .* white space/],
-    [() => run({ maxInHand: -1 }), /maxInHand must be/],
-    [() => run({ stalledAfterMs: "1m" }), /stalledAfterMs must be/],
-    [
-      () => run({ kept: "40d" }),
-      /kept must be a function, such as async \(\) => kafkaFacts\(topic, config\)/,
-    ],
+    [() => openAs("accounting\r"), /name .* white space/],
   ] as const)
     assert.throws(call, { code: "invalid-option", message });
 });
@@ -55,5 +45,5 @@ test("an unknown option throws, and the error suggests the nearest name", () => 
 test("a name with white space stays usable for ids that were stored under it", (t) => {
   process.env["INBOX_EXACT_NAMES"] = "1";
   t.after(() => delete process.env["INBOX_EXACT_NAMES"]);
-  assert.equal(new TestRoute({ store, consumer: "accounting\r" }).consumer, "accounting\r");
+  assert.equal(openAs("accounting\r").name, "accounting\r");
 });
