@@ -2,6 +2,7 @@ import { isFault } from "../message/formats/format.ts";
 import { headerValue } from "../message/formats/header-value.ts";
 import { propertyText } from "../message/property.ts";
 import { refuseOption } from "../message/refuse-option.ts";
+import { anything, checkOptions, type Rule } from "../options/option-rules.ts";
 
 /** Where a source finds the key of a message: in a named part of it, in a header, or through a function. */
 export type KeyOption<Part extends string, Raw> =
@@ -12,11 +13,15 @@ export type KeyOption<Part extends string, Raw> =
     }
   | ((message: Raw) => unknown);
 
-/** Throws `invalid-option` unless `key` is a `KeyOption` for this part, or not given. */
-export function checkKeyOption(key: unknown, part: string): void {
-  if (key === undefined || key === part || typeof key === "function" || propertyText(key, "header")) return;
-  refuseOption(`key must be "${part}", { header: name }, or a function`, key);
-}
+/** The rule for a `KeyOption` with this part. */
+export const aKeyOption =
+  (part: string): Rule =>
+  (key, field) => {
+    if (key === part || typeof key === "function") return;
+    if (typeof key === "object" && key !== null) checkOptions(`${field}.`, key, { header: anything });
+    if (!propertyText(key, "header"))
+      refuseOption(`${field} must be "${part}", { header: name }, or a function`, key);
+  };
 
 interface KeySource<Raw> {
   readonly message: Raw;

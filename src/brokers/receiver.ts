@@ -6,8 +6,6 @@ export interface ReceiverParts<RawMessage> {
   readonly maxMessages: number;
   /** How long `stop` waits for the current requests before it aborts them, in milliseconds. */
   readonly stopGraceMs: number;
-  /** How many requests run at once while the queue is full. Default 8. */
-  readonly maxRequests?: number;
   /** Asks for up to `count` messages, and waits for the first. */
   receive(count: number, signal: AbortSignal): Promise<readonly RawMessage[]>;
   /** Takes received messages. Resolves when there is room for more. */
@@ -95,8 +93,7 @@ export class Receiver<RawMessage> {
 
   #adaptTo(received: number, count: number): void {
     if (received === 0) this.#wanted = 1;
-    else if (received === count)
-      this.#wanted = Math.min(this.#wanted + 1, this.#parts.maxRequests ?? maxRequests);
+    else if (received === count) this.#wanted = Math.min(this.#wanted + 1, maxRequests);
     else this.#wanted = Math.max(this.#wanted - 1, 1);
   }
 

@@ -2,7 +2,7 @@ import { storeAfterMsOf } from "../webhooks/http-options.ts";
 import { firstSecret } from "../webhooks/verify/verify.ts";
 import { invalidOption } from "../errors.ts";
 import { toFormat } from "../message/formats/formats.ts";
-import { partNames, withParts, type PartOptions } from "../message/formats/parts.ts";
+import { partRules, withParts, type PartOptions } from "../message/formats/parts.ts";
 import { ofSender, type ChosenSender, type SenderDefinition } from "../message/senders/sender.ts";
 import {
   aFlag,
@@ -68,9 +68,7 @@ export function defineSender<Needs extends string = never>(
 function webhookOf(sender: SenderDefinition, options: SenderOptions): Webhook {
   const { receiver: _1, as4: _2, ...ofWebhook } = routeWebhookRules;
   const needs = Object.fromEntries((sender.needs ?? []).map((name) => [name, anything]));
-  const ofFormat = Object.fromEntries(
-    [...Object.keys(partNames), "producer"].map((name) => [name, anything]),
-  );
+  const ofFormat = { ...partRules, producer: anything };
   const rules = { ...ofWebhook, ...ofFormat, ...needs, secret: anything, toleranceMs: aTolerance };
   checkOptions<object>(`${sender.name}: `, options, rules);
   const { secret, toleranceMs, producer, verify } = options;

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { invalidOption } from "../errors.ts";
-import { checkNames } from "../options/known-options.ts";
+import { anyOf, checkOptions, mustBe, required } from "../options/option-rules.ts";
 import { canonicalHash } from "./former-json-hash/canonical-hash.ts";
 import { jsonMeaning } from "./json-meaning.ts";
 import { minimalPointers, pointerTree, type PointerTree } from "./json-pointer.ts";
@@ -45,21 +45,18 @@ const maxModeBytes = 1024;
  * Returns the stored form of the options. Default: `{ by: "json" }`. The same pointers give the same mode in any order. Throws `invalid-option`.
  */
 export function fingerprintMode(options: FingerprintOptions = { by: "json" }): FingerprintMode {
-  const { by, except }: { by?: unknown; except?: unknown } = options ?? {};
-  if (by !== "bytes" && by !== "json") {
-    throw invalidOption(`fingerprint.by must be "bytes" or "json", not ${showValue(by)}.`);
-  }
-  checkNames("fingerprint.", options as { by: unknown; except?: unknown }, { by: true, except: true });
+  checkOptions<{ by: unknown; except?: unknown }>("fingerprint.", options, {
+    by: required(anyOf("bytes", "json")),
+    except: mustBe("an array of JSON pointers", Array.isArray),
+  });
+  const { by, except }: { by: unknown; except?: readonly string[] | undefined } = options;
   if (except === undefined) return by === "bytes" ? "b" : "j";
   if (by === "bytes")
     throw invalidOption('fingerprint.except needs by: "json", because bytes have no parts.');
-  if (!Array.isArray(except)) {
-    throw invalidOption(`fingerprint.except must be an array of JSON pointers, not ${showValue(except)}.`);
-  }
-  pointerTree(except as string[], "fingerprint.except");
+  pointerTree(except, "fingerprint.except");
   if (except.length === 0) return "j";
   // In a JSON pointer only 0 or 1 may follow ~, so ~2 is free to stand for a comma.
-  const pointers = minimalPointers(except as string[]).map((pointer) => pointer.replaceAll(",", "~2"));
+  const pointers = minimalPointers(except).map((pointer) => pointer.replaceAll(",", "~2"));
   const mode: FingerprintMode = `j-${pointers.join(",")}`;
   if (Buffer.byteLength(mode) <= maxModeBytes) return mode;
   throw invalidOption(

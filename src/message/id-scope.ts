@@ -1,5 +1,5 @@
-// Some ids of a vendor are unique only within a scope, such as an app. Release 0.6.0 has stored them without it, and its processes may
-// still run. So the first event with such an id keeps it, and only an event of another scope gets a second id. See `takeSecondId`.
+// Some ids of a vendor are unique only within a scope, such as an app. Release 0.6.0 has stored them without it, and ledgers still
+// hold them. So the first event with such an id keeps it, and only an event of another scope gets a second id. See `takeSecondId`.
 import { hash } from "node:crypto";
 import { addNotes, notesOf } from "./create-message.ts";
 import type { FingerprintMode } from "./fingerprint.ts";

@@ -23,7 +23,7 @@ export interface StoredRequest {
   readonly source: string | undefined;
   /** See `FormatNotes.sentInOrder`. */
   readonly sentInOrder: boolean;
-  /** Stored by `httpReceiver` up to 0.12.0, whose `keepFailed` promised that later messages wait for a retry. */
+  /** Later messages wait for its retry. Only releases up to 0.12.0 store this flag, for `keepFailed` without a route. */
   readonly keepsOrder: boolean;
   /** Whether its sender was told to repeat it. */
   readonly isCopy: boolean;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { formats } from "../../src/index.ts";
 import { kafka } from "../../src/kafka.ts";
 import { rabbitmq } from "../../src/rabbitmq.ts";
 import type { Source } from "../../src/inbox/source.ts";
@@ -41,7 +42,8 @@ test("RabbitMQ: an event that comes again from the dead-letter queue is a duplic
     "x-dead-letter-routing-key": dead.queue,
   });
   const own = await testInbox(t);
-  const sourceOf = (queue: string): Source => rabbitmq({ client: clientOf(at.url), queue, producer: "shop" });
+  const sourceOf = (queue: string): Source =>
+    rabbitmq({ client: clientOf(at.url), queue, identity: formats.rabbitmq({ producer: "shop" }) });
   await at.publish("{}", { messageId: "payment-1" });
   assert.equal(await outcomeOf(own, sourceOf(at.queue)), "applied");
 

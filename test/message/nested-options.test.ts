@@ -2,20 +2,22 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import { createVerify } from "../../src/webhooks/verify/verify.ts";
-import { checkManagement } from "../../src/brokers/rabbitmq/management.ts";
+import { aManagement } from "../../src/brokers/rabbitmq/management.ts";
 import { fingerprintMode } from "../../src/message/fingerprint.ts";
 import { retentionPlan } from "../../src/operate/retention/plan.ts";
 
-test("unknown options are named at every depth", (t) => {
-  const warn = t.mock.method(process, "emitWarning", () => undefined);
-  assert.equal(fingerprintMode({ by: "json", exclude: ["/at"] } as never), "j");
-  createVerify({ scheme: "stripe", secret: "s", tolerance: 1 } as never, Date.now);
-  checkManagement({ url: "http://localhost", user: "ann" } as never);
-  retentionPlan({ brokers: [], declared: { partnerRetry: 1 } as never });
-  assert.deepEqual(
-    warn.mock.calls.map(({ arguments: [text] }) => /option (.*)\. It is ignored/.exec(String(text))?.[1]),
-    ["fingerprint.exclude", "verify.tolerance", "management.user", "declared.partnerRetry"],
-  );
+test("unknown options are named at every depth", () => {
+  for (const [name, make] of Object.entries({
+    "fingerprint.exclude": () => fingerprintMode({ by: "json", exclude: ["/at"] } as never),
+    "verify.tolerance": () =>
+      createVerify({ scheme: "stripe", secret: "s", tolerance: 1 } as never, Date.now),
+    "management.user": () => aManagement({ url: "http://localhost", user: "ann" }, "management"),
+    "declared.partnerRetry": () => retentionPlan({ brokers: [], declared: { partnerRetry: 1 } as never }),
+  }))
+    assert.throws(make, {
+      code: "invalid-option",
+      message: new RegExp(`no option .*${name}\\. Did you mean`),
+    });
 });
 
 test("a secret works with and without the line end of its file, and an empty one is refused", () => {

@@ -6,14 +6,20 @@ import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
 import { withOrigin } from "../../message/create-message.ts";
 import { isRejected, type Received } from "../../message/message.ts";
 import { rejectMessage } from "../../message/reject-message.ts";
-import { wholeNumber } from "../../options/whole-number.ts";
 import { HandedOver } from "../handed-over.ts";
 import { createItemReader, type ItemReader } from "../../message/formats/read-items.ts";
 import { readingMark, type CheckpointStore } from "./checkpoint.ts";
 import { documentPaths, readDocument, type DocumentFile } from "./document-files.ts";
-import { checkNames } from "../../options/known-options.ts";
-import { refuseInvisible } from "../../message/check-name.ts";
 import { restoreExported } from "../../message/formats/exported.ts";
+import {
+  aFunction,
+  anything,
+  aText,
+  aWholeNumber,
+  checkOptions,
+  required,
+} from "../../options/option-rules.ts";
+import { routeRules } from "../source-rules.ts";
 
 export interface DocumentsOptions {
   /** A file, or a directory of files. Write a file elsewhere and move it there when it is complete. */
@@ -58,17 +64,14 @@ const mebibyte = 1024 * 1024;
  * Throws `invalid-option`. `start` rejects with `source-failed` if the path cannot be read.
  */
 export function documents(options: DocumentsOptions): DocumentsSource {
-  const { from, tenant, checkpoints, onNotice = () => undefined } = options;
-  checkNames("documents: ", options, {
-    from: true,
-    identity: true,
-    tenant: true,
-    maxFileBytes: true,
-    checkpoints: true,
-    onNotice: true,
+  checkOptions("documents: ", options, {
+    ...routeRules,
+    from: required(aText),
+    maxFileBytes: aWholeNumber(1, 1024 * mebibyte),
+    checkpoints: anything,
+    onNotice: aFunction,
   });
-  refuseInvisible("tenant", tenant);
-  const maxFileBytes = wholeNumber("maxFileBytes", options.maxFileBytes, 64 * mebibyte, 1, 1024 * mebibyte);
+  const { from, tenant, checkpoints, maxFileBytes = 64 * mebibyte, onNotice = () => undefined } = options;
   const format = toFormat(options.identity);
   const items = createItemReader(format);
   let session: DocumentsSession | undefined;

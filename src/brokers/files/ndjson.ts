@@ -3,14 +3,13 @@ import type { Readable } from "node:stream";
 import type { Source } from "../../inbox/source.ts";
 import { usualMaxLineBytes } from "../../message/limits.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
-import { wholeNumber } from "../../options/whole-number.ts";
 import { FileMarks, readingMark, resumeFrom, type CheckpointStore } from "./checkpoint.ts";
 import { openFile, refuseForeign, streamInput } from "./input.ts";
 import { NdjsonSession, type NdjsonLimits } from "./ndjson-session.ts";
 import { createLineReader } from "./read-line.ts";
 import { tuned } from "../../util/tuning.ts";
-import { checkNames } from "../../options/known-options.ts";
-import { refuseInvisible } from "../../message/check-name.ts";
+import { aFunction, anything, aWholeNumber, checkOptions } from "../../options/option-rules.ts";
+import { routeRules } from "../source-rules.ts";
 
 export interface NdjsonOptions {
   /** The path of a file, or a stream such as `process.stdin`. */
@@ -59,17 +58,21 @@ const usualLimits: NdjsonLimits = {
  * `source-failed` if the file cannot be read.
  */
 export function ndjson(options: NdjsonOptions): NdjsonSource {
-  const { from, identity, tenant, checkpoints, onNotice = () => undefined } = options;
-  checkNames("ndjson: ", options, {
-    from: true,
-    identity: true,
-    tenant: true,
-    maxLineBytes: true,
-    checkpoints: true,
-    onNotice: true,
+  checkOptions("ndjson: ", options, {
+    ...routeRules,
+    from: anything,
+    maxLineBytes: aWholeNumber(1, 2 ** 29),
+    checkpoints: anything,
+    onNotice: aFunction,
   });
-  refuseInvisible("tenant", tenant);
-  const maxLineBytes = wholeNumber("maxLineBytes", options.maxLineBytes, usualMaxLineBytes, 1, 2 ** 29);
+  const {
+    from,
+    identity,
+    tenant,
+    checkpoints,
+    maxLineBytes = usualMaxLineBytes,
+    onNotice = () => undefined,
+  } = options;
   const fileName = typeof from === "string" ? basename(from) : "stdin";
   const reader = createLineReader({ identity, tenant, fileName, maxLineBytes });
   let session: NdjsonSession | undefined;

@@ -5,7 +5,6 @@ import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { asOverLimit, sendFitting, traceLength } from "../../relay/fit-trace.ts";
 import { withShortPause } from "../../relay/recipients.ts";
-import { wholeNumber } from "../../options/whole-number.ts";
 import { lookUp, recipientByUrl } from "./look-up.ts";
 import { PrivateAddressError } from "./private-address.ts";
 import { readStatus } from "./read-status.ts";
@@ -18,8 +17,15 @@ import {
   type OutgoingRequest,
 } from "./send-request.ts";
 import { tuned } from "../../util/tuning.ts";
-import { destinationNames } from "../../relay/destination-names.ts";
-import { checkNames } from "../../options/known-options.ts";
+import { destinationRules } from "../../relay/destination-rules.ts";
+import {
+  aFlag,
+  aFunction,
+  anything,
+  aText,
+  checkOptions,
+  type OptionRules,
+} from "../../options/option-rules.ts";
 
 /**
  * A failed attempt is `ambiguous`, except after 307, 308, 401, 403, 407, 408, 421, 423, 425, 429, and 503 with
@@ -117,30 +123,37 @@ export interface Preset {
   readonly read: typeof readStatus;
 }
 
-const limits = { maxRedirects: 3 };
+const maxRedirects = 3;
 /** Without a tenant or `recipientOf`, a recipient may stand for many customers. */
 const longestSharedPauseMs = 300_000;
+
+/** The rules that `webhookDestination` shares. Headers and TLS options hold secrets, so no error shows their values. */
+export const httpRules: OptionRules<Omit<HttpDestinationOptions, "url" | "secret">> = {
+  ...destinationRules,
+  recipientOf: aFunction,
+  method: aText,
+  headers: anything,
+  plain: aFlag,
+  allowPrivateAddresses: aFlag,
+  tls(value, field) {
+    if (typeof value !== "object") throw invalidOption(`${field} must be an object, such as { ca }.`);
+    const rules = { ca: anything, cert: anything, key: anything, passphrase: anything, pfx: anything };
+    checkOptions(`${field}.`, value!, rules);
+  },
+  judge: aFunction,
+};
 
 /**
  * Sends each effect with one HTTP request. The effect's id is in the headers `Idempotency-Key`, `ce-id` (unless `plain`) and, if requests are
  * signed, `webhook-id`. A status of 2xx confirms it. Throws `invalid-option`.
  */
-export const httpDestination = (options: HttpDestinationOptions): Destination => sendOverHttp(options);
+export function httpDestination(options: HttpDestinationOptions): Destination {
+  checkOptions("httpDestination: ", options, { ...httpRules, url: anything, secret: anything });
+  return sendOverHttp(options);
+}
 
-/** Makes an `httpDestination`, or a preset of it. */
+/** Makes an `httpDestination`, or a preset of it, from checked options. */
 export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): Destination {
-  checkNames(preset ? "webhookDestination: " : "httpDestination: ", options, {
-    ...destinationNames,
-    url: true,
-    recipientOf: true,
-    method: true,
-    headers: true,
-    plain: true,
-    secret: true,
-    allowPrivateAddresses: true,
-    tls: true,
-    judge: true,
-  });
   const {
     url,
     method = "POST",
@@ -151,10 +164,7 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
     tls,
     allowPrivateAddresses = false,
   } = options;
-  const { maxRedirects, now } = tuned(options, { ...limits, now: Date.now });
-  if (options.recipientOf !== undefined && typeof options.recipientOf !== "function")
-    throw invalidOption("recipientOf must be a function.");
-  if (typeof plain !== "boolean") throw invalidOption("plain must be true or false.");
+  const { now } = tuned(options, { now: Date.now });
   const keyOf = keyReader();
   const fixedKeys = typeof secret === "function" ? [] : [secret].flat().map((one) => keyOf(one));
   const fixedUrl = typeof url === "function" ? undefined : readUrl(url);
@@ -165,7 +175,7 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
   // A lookup that hangs must end before the call does, or the effect would count as one that may have arrived.
   const lookupMs = Math.ceil(callMs / 2);
   const lookupName = preset ? "endpoint" : "url or secret";
-  const connections = wholeNumber("concurrency", options.concurrency, fixedUrl ? 16 : 64, 1, 1_000);
+  const connections = options.concurrency ?? (fixedUrl ? 16 : 64);
   const client = httpClient({ connections, hasManyHosts: fixedUrl === undefined, tls });
 
   async function targetOf(effect: Effect): Promise<Target | Answer> {

@@ -2,7 +2,8 @@ import { invalidOption } from "../../errors.ts";
 import { again, gone, isAnswer, isRefused, slowly, type Answer } from "../../relay/answer.ts";
 import type { Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
-import { sendOverHttp, type HttpDestinationOptions, type Preset } from "./destination.ts";
+import { aFunction, checkOptions, required } from "../../options/option-rules.ts";
+import { httpRules, sendOverHttp, type HttpDestinationOptions, type Preset } from "./destination.ts";
 import { readStatus, retryAfterMs } from "./read-status.ts";
 import type { HttpAnswer } from "./send-request.ts";
 
@@ -52,9 +53,10 @@ const aboutContent = new Set([400, 413, 415, 422]);
  * retried for three days. Give each effect its customer as `tenant`. Throws `invalid-option`.
  */
 export function webhookDestination(options: WebhookDestinationOptions): Destination {
-  const { endpoint, timeoutMs = 20_000, retry = {}, ...rest } = options;
-  if (typeof endpoint !== "function" || "url" in rest || "secret" in rest)
+  if ("url" in Object(options) || "secret" in Object(options))
     throw invalidOption("webhookDestination takes the function endpoint, in place of url and secret.");
+  checkOptions("webhookDestination: ", options, { ...httpRules, endpoint: required(aFunction) });
+  const { endpoint, timeoutMs = 20_000, retry = {}, ...rest } = options;
   const { maxAttempts = mostAttempts, maxElapsedMs = threeDaysMs } = retry;
   const find = async (effect: Effect): ReturnType<Preset["find"]> => {
     const found = (await endpoint(effect)) ?? gone(new Error("The lookup found no endpoint."));

@@ -1,9 +1,8 @@
 import { refuseOption } from "../../message/refuse-option.ts";
-import { wholeNumber } from "../../options/whole-number.ts";
 import { ConfluentSession } from "./confluent-session.ts";
 import type { ConfluentConfig, ConfluentModule } from "./confluent-shapes.ts";
 import type { KafkaClient } from "./kafka-client.ts";
-import { checkConfig } from "./kafka-options.ts";
+import { checkConfig, timeIn } from "./kafka-options.ts";
 
 /** Settings of librdkafka that the source needs for itself. */
 const reserved = [
@@ -45,11 +44,10 @@ export function confluent(module: ConfluentModule, config: ConfluentConfig): Kaf
     refuseOption("confluent: module must be what @confluentinc/kafka-javascript exports", module);
   }
   checkConfig("confluent", config, reserved);
-  const pollIntervalMs = config["max.poll.interval.ms"] as number | undefined;
   return {
     name: "confluent",
     startsAt: starts.get(config["auto.offset.reset"] ?? "earliest"),
-    rebalanceTimeoutMs: wholeNumber("max.poll.interval.ms", pollIntervalMs, 300_000, 1_000, 86_400_000),
+    rebalanceTimeoutMs: timeIn(config, "max.poll.interval.ms", 1_000) ?? 300_000,
     async open(request, events) {
       const session = new ConfluentSession(module, config, request, events);
       await session.start();

@@ -87,7 +87,7 @@ export function createCursorReader(protect: OffsetsProtection, settings: KafkaSe
       const { topic, partition, start } = assignment;
       const { facts, markEnd, takeCursor, knownLogs, warn } = intake;
       if (takeCursor === undefined || markEnd === undefined) {
-        throw new InboxError("source-failed", "offsets() works only with inbox.run.");
+        throw new InboxError("source-failed", "offsets() works only if a route runs the source.");
       }
       const { cluster, topicId } = await identify(session, topic);
       reading.set(topic, topicId);

@@ -1,5 +1,4 @@
 import { ignore, InboxError, invalidOption } from "../../errors.ts";
-import { refuseOption } from "../../message/refuse-option.ts";
 import { showValue } from "../../message/show-value.ts";
 import { again, refused, sent, type Answer } from "../../relay/answer.ts";
 import { brokerEvent, type PlainOption, type SourceOption } from "../../relay/cloud-event.ts";
@@ -10,9 +9,8 @@ import { answerWithin, within } from "../../util/within.ts";
 import { isTopic } from "./kafka-options.ts";
 import type { KafkaProducer, OutgoingRecord, SendFailure } from "./kafka-producer.ts";
 import { sendInOrder, type Outgoing } from "./send-in-order.ts";
-import { tuned } from "../../util/tuning.ts";
-import { destinationNames } from "../../relay/destination-names.ts";
-import { trueOrFalse, checkNames } from "../../options/known-options.ts";
+import { destinationRules } from "../../relay/destination-rules.ts";
+import { aFlag, aFunction, anything, checkOptions, mustBe, required } from "../../options/option-rules.ts";
 
 export interface KafkaDestinationOptions extends SourceOption, PlainOption, DeliveryOptions {
   /** `confluentProducer(...)` or `kafkajsProducer(...)`. Use one for each destination. */
@@ -27,7 +25,8 @@ export interface KafkaDestinationOptions extends SourceOption, PlainOption, Deli
 }
 
 // By default, brokers accept 1,048,588 bytes for the records of one partition. A larger record is sent alone.
-const limits = { maxRequestBytes: 900_000, connectTimeoutMs: 10_000 };
+const maxRequestBytes = 900_000;
+const connectTimeoutMs = 10_000;
 /** A generous estimate of what a record takes besides its key, value and headers. */
 const overheadBytes = 80;
 
@@ -40,25 +39,20 @@ const overheadBytes = 80;
  * exist, the effect is tried again later. An effect that is too large goes to quarantine.
  */
 export function kafkaDestination(options: KafkaDestinationOptions): Destination {
-  checkNames("kafkaDestination: ", options, {
-    ...destinationNames,
-    producer: true,
-    topic: true,
-    key: true,
-    uriSource: true,
-    plain: true,
+  checkOptions("kafkaDestination: ", options, {
+    ...destinationRules,
+    producer: anything,
+    topic: required(
+      mustBe("the name of a topic, or a function", (value) => typeof value === "function" || isTopic(value)),
+    ),
+    key: aFunction,
+    uriSource: aFlag,
+    plain: aFlag,
   });
-  trueOrFalse("plain", options.plain, false);
   const { producer, topic } = options;
-  const { maxRequestBytes, connectTimeoutMs } = tuned(options, limits);
   if (typeof producer?.send !== "function" || typeof producer.connect !== "function") {
     throw invalidOption("producer must be made by confluentProducer(...) or kafkajsProducer(...).");
   }
-  if (typeof topic !== "function" && !isTopic(topic)) {
-    refuseOption("topic must be the name of a topic, or a function", topic);
-  }
-  if (options.key !== undefined && typeof options.key !== "function")
-    refuseOption("key must be a function", options.key);
   const topicOf = (effect: Effect): string => (typeof topic === "function" ? topic(effect) : topic);
 
   async function sendBatch(effects: readonly Effect[]): Promise<readonly (Answer | undefined)[]> {

@@ -42,7 +42,7 @@ async function partitionsAtFirst(
   { session, intake, prefix }: FirstReadParts,
   topic: string,
 ): Promise<number> {
-  if (intake.knownLogs === undefined || session.partitions === undefined) return Infinity;
+  if (intake.knownLogs === undefined) return Infinity;
   const length = await session.partitions(topic);
   if (length === 0) throw new Error(`The broker does not tell the partitions of ${topic}.`);
   const whole = prefix + topic;

@@ -117,7 +117,7 @@ export class GroupConsumer {
   /** See `Source.backlog`. */
   async backlog(): Promise<readonly BacklogPart[] | undefined> {
     if (this.#run.stopped) return undefined;
-    const all = await this.#run.session?.groupOffsets?.();
+    const all = await this.#run.session?.groupOffsets();
     return all?.map((offsets) => backlogOf(offsets, this.#assignments.find(offsets), this.#queue.isFull));
   }
 

@@ -92,9 +92,9 @@ export interface KafkaSession {
   /** Asks the broker for the offsets of a partition. Rejects with `source-failed` if the topic does not exist. */
   watermarks(partition: TopicPartition): Promise<Watermarks>;
   /** Asks the broker how many partitions a topic has. */
-  partitions?(topic: string): Promise<number>;
+  partitions(topic: string): Promise<number>;
   /** Asks the broker for the offsets of all partitions of the subscribed topics, whoever reads them. */
-  groupOffsets?(): Promise<readonly GroupOffsets[]>;
+  groupOffsets(): Promise<readonly GroupOffsets[]>;
   /** Stops delivering, but stays in the group, so that offsets can be committed. */
   stop(): Promise<void>;
   /** Leaves the group. */

@@ -3,6 +3,8 @@ import type { Format } from "../../message/formats/format.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
 import { isRejected } from "../../message/message.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
+import { anything, aWholeNumber, checkOptions, mustBe, required } from "../../options/option-rules.ts";
+import { aTenant } from "../source-rules.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 
 export interface KafkaOptions {
@@ -13,8 +15,8 @@ export interface KafkaOptions {
   /** The consumer group. Use the same for all processes of a consumer, and for nothing else. */
   readonly groupId: string;
   /**
-   * How to find the id of a message: a format such as `"cloudevents"` or `"debezium-outbox"`. Leave it out for records
-   * without ids, and give the inbox `protect: offsets()`.
+   * The route's `format`. It comes with `...route`. For records without ids, give the route no format, and
+   * `protect: offsets()`.
    */
   readonly identity?: FormatChoice | undefined;
   /** The tenant of all messages. Default: none. */
@@ -37,15 +39,25 @@ export interface KafkaSettings extends Omit<KafkaOptions, "identity"> {
 
 /** Checks the options. Throws `invalid-option`. */
 export function kafkaSettings(options: KafkaOptions): KafkaSettings {
+  checkOptions("kafka: ", options, {
+    client: required(
+      mustBe(
+        "made by confluent(...) or kafkajs(...)",
+        (value) => typeof (value as Partial<KafkaClient> | undefined)?.open === "function",
+      ),
+    ),
+    topics: required(
+      mustBe(
+        "a list of one or more topic names",
+        (value) => Array.isArray(value) && value.length > 0 && value.every(isTopic),
+      ),
+    ),
+    groupId: required(mustBe("a text", (value) => typeof value === "string" && value !== "")),
+    identity: anything,
+    tenant: aTenant,
+  });
   const { client, topics, groupId, identity, tenant } = options;
-  if (typeof client?.open !== "function") {
-    refuseOption("client must be made by confluent(...) or kafkajs(...)", client);
-  }
-  if (!Array.isArray(topics) || topics.length === 0 || !topics.every(isTopic)) {
-    refuseOption("topics must be a list of one or more topic names", topics);
-  }
-  if (new Set(topics).size !== topics.length) refuseOption("topics must name each topic once", topics);
-  if (typeof groupId !== "string" || groupId === "") refuseOption("groupId must be a text", groupId);
+  if (new Set(topics).size !== topics.length) refuseOption("kafka: topics must name each topic once", topics);
   if (identity === undefined) checkTenant(tenant);
   return {
     client,
@@ -69,6 +81,17 @@ function checkTenant(tenant: unknown): void {
 /** Whether this can be the name of a topic. */
 export const isTopic = (topic: unknown): topic is string =>
   typeof topic === "string" && /^[a-zA-Z0-9._-]{1,249}$/.test(topic);
+
+/** Returns a setting of a client's configuration that is a time in milliseconds, up to a day. Throws `invalid-option`. */
+export function timeIn(
+  config: Readonly<Record<string, unknown>>,
+  setting: string,
+  least = 1,
+): number | undefined {
+  const value = config[setting] ?? undefined;
+  if (value !== undefined) aWholeNumber(least, 86_400_000)(value, setting);
+  return value as number | undefined;
+}
 
 /** Throws `invalid-option` unless a client's configuration is an object without the `reserved` settings. */
 export function checkConfig(name: string, config: unknown, reserved: readonly string[] = []): void {

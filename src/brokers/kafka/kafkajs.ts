@@ -1,7 +1,6 @@
 import type { Admin, ISocketFactory, Kafka as KafkaClass } from "kafkajs";
 import { ignore, invalidOption } from "../../errors.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
-import { wholeNumber } from "../../options/whole-number.ts";
 import { answerWithin, within } from "../../util/within.ts";
 import {
   checkTopics,
@@ -13,7 +12,7 @@ import {
   type KafkaSession,
   type TopicConfig,
 } from "./kafka-client.ts";
-import { checkConfig } from "./kafka-options.ts";
+import { checkConfig, timeIn } from "./kafka-options.ts";
 import { assignerByTopic } from "./kafkajs-assigner.ts";
 import { attempt, KafkajsBatches } from "./kafkajs-batches.ts";
 import { KafkajsMembership } from "./kafkajs-membership.ts";
@@ -21,8 +20,8 @@ import type { KafkajsKafka } from "./kafkajs-shapes.ts";
 import { createKafkajsSockets } from "./kafkajs-sockets.ts";
 import { askGroupOffsets, createKafkajsWatermarks } from "./kafkajs-watermarks.ts";
 import { topicConfigOf } from "./kept.ts";
-import { checkNames } from "../../options/known-options.ts";
 import { errorToLog } from "../../message/error-text.ts";
+import { aFlag, anything, checkOptions } from "../../options/option-rules.ts";
 import { isLoading, isPassing } from "./kafkajs-errors.ts";
 
 /** The configuration for `new Kafka(...)`: `brokers`, `clientId`, `ssl`, `sasl`, … */
@@ -63,20 +62,18 @@ export function kafkajs(
   config: KafkajsConfig,
   options: KafkajsOptions = {},
 ): KafkaClient {
-  checkNames("kafkajs: ", options, { fromBeginning: true, consumer: true });
+  checkOptions("kafkajs: ", options, { fromBeginning: aFlag, consumer: anything });
   if (typeof Kafka !== "function") refuseOption("kafkajs: Kafka must be the class of kafkajs", Kafka);
   checkConfig("kafkajs", config);
   const { consumer = {} } = options;
   checkConfig("kafkajs", consumer, ["groupId"]);
-  const milliseconds = (name: string, fallback: number): number =>
-    wholeNumber(name, consumer[name] as number | undefined, fallback, 1, 86_400_000);
-  const heartbeatMs = milliseconds("heartbeatInterval", 3_000);
+  const heartbeatMs = timeIn(consumer, "heartbeatInterval") ?? 3_000;
   const make = (more: object): KafkaClass => new Kafka({ ...config, ...more } as never) as KafkaClass;
   const given = { make, config, options, heartbeatMs };
   return {
     name: "kafkajs",
     startsAt: options.fromBeginning === false ? "latest" : "earliest",
-    rebalanceTimeoutMs: milliseconds("rebalanceTimeout", 60_000),
+    rebalanceTimeoutMs: timeIn(consumer, "rebalanceTimeout") ?? 60_000,
     open: (request, events) => open(given, request, events),
     topicConfig: (topic) => askTopicConfig(given, topic),
   };

@@ -2,9 +2,6 @@ import type { Source } from "../../inbox/source.ts";
 import { createItemReader } from "../../message/formats/read-items.ts";
 import { GroupConsumer } from "./group-consumer.ts";
 import { kafkaSettings, type KafkaOptions, type KafkaSettings } from "./kafka-options.ts";
-import { tuned } from "../../util/tuning.ts";
-import { checkNames } from "../../options/known-options.ts";
-import { refuseInvisible } from "../../message/check-name.ts";
 
 /** How far the source has come in a partition. */
 export interface PartitionProgress {
@@ -57,15 +54,7 @@ export interface KafkaSource extends Source {
  * topic from its start, or one partition from the offset that `accept` names.
  */
 export function kafka(options: KafkaOptions): KafkaSource {
-  checkNames("kafka: ", options, {
-    client: true,
-    topics: true,
-    groupId: true,
-    identity: true,
-    tenant: true,
-  });
-  refuseInvisible("tenant", options.tenant);
-  return createKafkaSource(tuned(options, kafkaSettings(options)));
+  return createKafkaSource(kafkaSettings(options));
 }
 
 /** The same, with limits that a test can change. */

@@ -7,11 +7,11 @@ import type { Effect } from "../../relay/effect.ts";
 import { overLimit, sendFitting } from "../../relay/fit-trace.ts";
 import { digestId } from "../../relay/wire-id.ts";
 import type { NatsClosable, NatsHeaders, NatsPublishClient, NatsPublished } from "./jetstream.ts";
-import { checkName } from "./nats-options.ts";
+import { aNatsName } from "./nats-options.ts";
 import { ownConnection } from "./own-connection.ts";
 import { tuned } from "../../util/tuning.ts";
-import { destinationNames } from "../../relay/destination-names.ts";
-import { trueOrFalse, checkNames } from "../../options/known-options.ts";
+import { destinationRules } from "../../relay/destination-rules.ts";
+import { aFlag, anything, checkOptions, mustBe, required } from "../../options/option-rules.ts";
 
 export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeaders>
   extends PlainOption, DeliveryOptions {
@@ -54,19 +54,20 @@ export interface NatsConnectingOptions<Headers extends NatsHeaders = NatsHeaders
 export function natsDestination<Headers extends NatsHeaders>(
   options: NatsDestinationOptions<Headers> | NatsConnectingOptions<Headers>,
 ): Destination {
-  checkNames("natsDestination: ", options, {
-    ...destinationNames,
-    client: true,
-    jetstream: true,
-    headers: true,
-    subject: true,
-    stream: true,
-    plain: true,
+  checkOptions("natsDestination: ", options, {
+    ...destinationRules,
+    client: anything,
+    jetstream: anything,
+    headers: required(
+      mustBe("the function headers of @nats-io/transport-node", (value) => typeof value === "function"),
+    ),
+    subject: anything,
+    stream: aNatsName,
+    plain: aFlag,
   });
-  const plain = trueOrFalse("plain", options.plain, false);
   const { answerTimeoutMs } = tuned(options, { answerTimeoutMs: 10_000 });
   const { client } = options as Partial<NatsConnectingOptions<Headers>>;
-  const { jetstream: given, headers, subject, stream } = options;
+  const { jetstream: given, headers, subject, stream, plain = false } = options;
   const own =
     typeof client === "function" && typeof given === "function"
       ? ownConnection(client, answerTimeoutMs)
@@ -76,11 +77,7 @@ export function natsDestination<Headers extends NatsHeaders>(
       "jetstream must be jetstream(connection) of @nats-io/jetstream. To give the function jetstream itself, set client: () => connect(...).",
     );
   }
-  if (typeof headers !== "function") {
-    throw invalidOption("headers must be the function headers of @nats-io/transport-node.");
-  }
   if (typeof subject !== "function") checkSubject(subject);
-  if (stream !== undefined) checkName("stream", stream);
 
   return {
     concurrency: 256,

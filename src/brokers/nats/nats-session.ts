@@ -12,7 +12,6 @@ import type { NatsSettings } from "./nats-options.ts";
 import { pull, pullMs } from "./pull.ts";
 import { openSecondReading, stateOfReading, type LostRange } from "./second-reading.ts";
 import { UnbegunMessages } from "./unbegun-messages.ts";
-import { tuned } from "../../util/tuning.ts";
 
 /** A message that is not settled. */
 interface MessageInHand {
@@ -36,7 +35,8 @@ export interface SessionParts {
 }
 
 const firstBatch = 64;
-const limits = { mostInPull: 256, confirmTimeoutMs: 5_000 };
+const mostInPull = 256;
+const confirmTimeoutMs = 5_000;
 // The share of the inbox's memory limit that one pull may fill.
 const pullShare = 4;
 
@@ -151,7 +151,6 @@ export class NatsSession {
 
   async close(): Promise<void> {
     await this.stop();
-    const { confirmTimeoutMs } = tuned(this.#parts.settings, limits);
     // If the connection is closed, they come again after ack_wait.
     await within(this.#giveBackUnbegun().catch(ignore), confirmTimeoutMs, { ref: false });
     // When the server answers this, it has processed everything that was sent before.
@@ -309,7 +308,6 @@ export class NatsSession {
     const { maxInHand, maxInHandBytes } = facts;
     const fitting =
       this.#largeBytes === 0 ? firstBatch : Math.floor(maxInHandBytes / pullShare / this.#largeBytes);
-    const { mostInPull } = tuned(this.#parts.settings, limits);
     return Math.min(mostInPull, room?.() ?? maxInHand, Math.max(1, fitting));
   }
 
@@ -349,7 +347,7 @@ export class NatsSession {
 
   /** Acknowledges messages, and waits until the server confirms it. */
   async #confirm(messages: readonly NatsMessage[]): Promise<void> {
-    const options = { timeout: tuned(this.#parts.settings, limits).confirmTimeoutMs };
+    const options = { timeout: confirmTimeoutMs };
     const answers = await Promise.allSettled(messages.map(async (message) => message.ackAck(options)));
     const failed = answers.filter((answer) => answer.status === "rejected");
     if (failed[0] === undefined) return;

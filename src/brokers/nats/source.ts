@@ -8,8 +8,6 @@ import { ackWaitsMs, reportKept } from "./kept.ts";
 import { natsSettings, type NatsOptions, type NatsSettings } from "./nats-options.ts";
 import { NatsSession } from "./nats-session.ts";
 import { tuned } from "../../util/tuning.ts";
-import { checkNames } from "../../options/known-options.ts";
-import { refuseInvisible } from "../../message/check-name.ts";
 
 /** What a source has in flight, and what happened so far. */
 export interface NatsProgress {
@@ -34,18 +32,8 @@ export interface NatsSource extends Source {
  * A message that goes to quarantine gets `term`, which stops further deliveries.
  */
 export function nats(options: NatsOptions): NatsSource {
-  checkNames("nats: ", options, {
-    producer: true,
-    identity: true,
-    jetstream: true,
-    stream: true,
-    consumer: true,
-    tenant: true,
-    key: true,
-  });
-  refuseInvisible("tenant", options.tenant);
-  const { missingConsumerMs } = tuned(options, { missingConsumerMs: 60_000 });
   const settings = natsSettings(options);
+  const { missingConsumerMs } = tuned(options, { missingConsumerMs: 60_000 });
   const items = createItemReader(settings.format);
   noteSystem(settings.stream, "nats");
   let session: NatsSession | undefined;

@@ -1,12 +1,12 @@
-import { trueOrFalse, checkNames } from "../../options/known-options.ts";
 import { again, isSent, refused, sent, type Answer } from "../../relay/answer.ts";
 import type { PlainOption } from "../../relay/cloud-event.ts";
-import { destinationNames } from "../../relay/destination-names.ts";
+import { destinationRules } from "../../relay/destination-rules.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { fitTrace } from "../../relay/fit-trace.ts";
 import { groupBy } from "../../util/group-by.ts";
 import { inParallel } from "../../util/in-parallel.ts";
+import { aFlag, anything, checkOptions } from "../../options/option-rules.ts";
 import { connectPublisher, disconnect, type Publisher } from "./connect.ts";
 import { checkResource, type PubsubClient } from "./pubsub-client.ts";
 import { failureText, hasStatus, isWrongSetup } from "./grpc-status.ts";
@@ -49,14 +49,13 @@ const maxRequestBytes = 9_000_000;
  * With `plain`, the ordering key is still sent. Pub/Sub's own message id changes when the relay sends an effect again.
  */
 export function pubsubDestination(options: PubsubDestinationOptions): Destination {
-  checkNames("pubsubDestination: ", options, {
-    ...destinationNames,
-    client: true,
-    topic: true,
-    plain: true,
+  checkOptions("pubsubDestination: ", options, {
+    ...destinationRules,
+    client: anything,
+    topic: anything,
+    plain: aFlag,
   });
-  const plain = trueOrFalse("plain", options.plain, false);
-  const { client, topic, timeoutMs = 30_000 } = options;
+  const { client, topic, plain = false, timeoutMs = 30_000 } = options;
   checkResource(client, "topic", topic);
   let connecting: Promise<Publisher> | undefined;
 

@@ -4,7 +4,9 @@ import { showValue } from "../../message/show-value.ts";
 import { brokerEvent, encodedAttribute, type PlainOption } from "../../relay/cloud-event.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { digestId } from "../../relay/wire-id.ts";
-import { idAttribute } from "./pubsub-format.ts";
+
+/** The attribute that holds the id of an effect. */
+const idAttribute = "id";
 
 /** A message of a publish request, and about how many bytes it takes there. */
 export interface OutgoingMessage {

@@ -6,19 +6,14 @@ import {
   type ReadItem,
   type Why,
 } from "../../message/formats/format.ts";
-import { sourceFormat, type SourceIdentity } from "../../message/formats/formats.ts";
-import { header } from "../../message/formats/header.ts";
-import { partNames, withParts, type PartOptions } from "../../message/formats/parts.ts";
+import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
+import { partRules, withParts, type PartOptions } from "../../message/formats/parts.ts";
 import { producerReader, type RequiredProducer } from "../../message/formats/producer.ts";
 import { mapReceived } from "../../message/formats/undecoded.ts";
 import { propertyText } from "../../message/property.ts";
-import { refuseOption } from "../../message/refuse-option.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
-import { checkNames } from "../../options/known-options.ts";
 import { inGroup } from "../in-group.ts";
-
-/** The attribute that holds the producer's id, unless `identity` says otherwise. */
-export const idAttribute = "id";
+import { checkOptions, mustBe, required } from "../../options/option-rules.ts";
 
 /** A message of Pub/Sub, pulled or pushed. */
 export interface PubsubMessage {
@@ -46,11 +41,9 @@ export function pubsubDelivery(
   };
 }
 
-/** Returns the format that the options choose. An ordering key replaces the key that it finds. Throws `invalid-option`. */
-export function pubsubFormat(options: SourceIdentity): Format {
-  const usual = (producer?: string): Format =>
-    header({ idHeader: idAttribute, producer: requiredProducer(producer) });
-  const format = sourceFormat(usual, options);
+/** Returns the chosen format. An ordering key replaces the key that it finds. Throws `invalid-option`. */
+export function pubsubFormat(identity: FormatChoice): Format {
+  const format = toFormat(identity);
   const keyed = (items: readonly ReadItem[], { key }: RawDelivery): readonly ReadItem[] =>
     typeof key === "string" ? mapReceived(items, (one) => inGroup(one, storableKey(key)!)) : items;
   return {
@@ -65,9 +58,6 @@ export function pubsubFormat(options: SourceIdentity): Format {
   };
 }
 
-const requiredProducer = (producer: string | undefined): string =>
-  producer ?? refuseOption('producer must name the application that chose the ids, such as "shop"', producer);
-
 const why: Why = {
   identity: "Pub/Sub's message id",
   payload: "the data",
@@ -81,9 +71,16 @@ const why: Why = {
  * name a different `producer` for each topic. Throws `invalid-option`.
  */
 export function pubsubMessageId(options: RequiredProducer & PartOptions): Format {
-  const producer = requiredProducer((options as Partial<RequiredProducer> | undefined)?.producer);
-  checkNames("pubsubMessageId: ", options, { ...partNames, producer: true });
-  const producerOf = producerReader({ producer });
+  checkOptions("pubsubMessageId: ", options, {
+    ...partRules,
+    producer: required(
+      mustBe(
+        'the name of the application that chose the ids, such as "shop"',
+        (value) => typeof value === "string",
+      ),
+    ),
+  });
+  const producerOf = producerReader(options);
   return withParts(options, {
     name: "pubsub-message-id",
     read(delivery) {

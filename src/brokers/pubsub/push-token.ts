@@ -1,7 +1,6 @@
 import { invalidOption } from "../../errors.ts";
-import { refuseOption } from "../../message/refuse-option.ts";
-import { checkNames } from "../../options/known-options.ts";
 import type { Verify } from "../../webhooks/verify/verify.ts";
+import { anything, checkOptions, mustBe, required } from "../../options/option-rules.ts";
 
 /** What the receiver uses of `new OAuth2Client()` of `google-auth-library`. */
 export interface OAuth2ClientLike {
@@ -22,27 +21,31 @@ export interface PushTokenOptions {
 }
 
 /** Makes the function that checks requests. It passes the reason of a refusal to `refused`. Throws `invalid-option`. */
-export function verifyPushToken(
-  options: Partial<PushTokenOptions> | undefined,
-  refused: (reason: string) => void,
-): Verify {
-  const { client, audience, serviceAccount } = options ?? {};
-  if (typeof client?.verifyIdToken !== "function") {
+export function verifyPushToken(options: PushTokenOptions, refused: (reason: string) => void): Verify {
+  if (typeof (options as Partial<PushTokenOptions> | undefined)?.client?.verifyIdToken !== "function") {
     throw invalidOption(
       "verify must be { client: new OAuth2Client(), audience, serviceAccount }, with the client of google-auth-library. Otherwise " +
         "anyone could send messages. Set verify: false if Cloud Run or a proxy lets only the subscription's account in.",
     );
   }
-  checkNames("verify.", options, { client: true, audience: true, serviceAccount: true });
-  // Without an audience, the library accepts tokens that were made for any other service.
-  if (typeof audience !== "string" || audience === "")
-    return refuseOption("verify.audience must be the audience of the subscription's tokens", audience);
-  // Any Google account can get a token for any audience.
-  if (typeof serviceAccount !== "string" || !/^[^@\s]+@[^@\s]+$/.test(serviceAccount))
-    return refuseOption(
-      "verify.serviceAccount must be the e-mail address of the subscription's account",
-      serviceAccount,
-    );
+  checkOptions("verify.", options, {
+    client: anything,
+    // Without an audience, the library accepts tokens that were made for any other service.
+    audience: required(
+      mustBe(
+        "the audience of the subscription's tokens",
+        (value) => typeof value === "string" && value !== "",
+      ),
+    ),
+    // Any Google account can get a token for any audience.
+    serviceAccount: required(
+      mustBe(
+        "the e-mail address of the subscription's account",
+        (value) => typeof value === "string" && /^[^@\s]+@[^@\s]+$/.test(value),
+      ),
+    ),
+  });
+  const { client, audience, serviceAccount } = options;
 
   const faultOf = async (headers: Headers): Promise<string | undefined> => {
     const idToken = /^Bearer +(\S+)$/i.exec(headers.get("authorization") ?? "")?.[1];

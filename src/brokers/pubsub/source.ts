@@ -1,9 +1,8 @@
 import { InboxError } from "../../errors.ts";
 import type { Intake, Source } from "../../inbox/source.ts";
-import { refuseInvisible } from "../../message/check-name.ts";
-import type { SourceIdentity } from "../../message/formats/formats.ts";
-import { checkNames } from "../../options/known-options.ts";
 import { createItemReader } from "../../message/formats/read-items.ts";
+import { anything, checkOptions } from "../../options/option-rules.ts";
+import { routeRules, type RouteOptions } from "../source-rules.ts";
 import { connectSubscriber, disconnect } from "./connect.ts";
 import { checkResource, type PubsubClient } from "./pubsub-client.ts";
 import { failureText, hasStatus } from "./grpc-status.ts";
@@ -12,15 +11,13 @@ import { PubsubSession } from "./pubsub-session.ts";
 import { readSubscription, type Subscriber, type Subscription } from "./subscription-api.ts";
 import { factsOf } from "./subscription-facts.ts";
 
-/** With `producer`, the id of a message is its attribute `id`. Any other way to find the id is an `identity`. */
-export type PubsubOptions = SourceIdentity & {
+/** The options of `pubsub`. */
+export interface PubsubOptions extends RouteOptions {
   /** `new PubSub()` of `@google-cloud/pubsub`. The source opens and closes its own connection with this client's settings. */
   readonly client: PubsubClient;
   /** An existing pull subscription, such as `orders` or `projects/shop/subscriptions/orders`. The source does not create or change anything. */
   readonly subscription: string;
-  /** The tenant of all messages. Default: none. */
-  readonly tenant?: string | undefined;
-};
+}
 
 /** The source of a Pub/Sub subscription. */
 export interface PubsubSource extends Source {
@@ -53,17 +50,10 @@ const unreachable =
  * acknowledgement.
  */
 export function pubsub(options: PubsubOptions): PubsubSource {
-  checkNames("pubsub: ", options, {
-    producer: true,
-    identity: true,
-    client: true,
-    subscription: true,
-    tenant: true,
-  });
+  checkOptions("pubsub: ", options, { ...routeRules, client: anything, subscription: anything });
   const { client, tenant } = options;
-  refuseInvisible("tenant", tenant);
   const channel = checkResource(client, "subscription", options.subscription);
-  const format = pubsubFormat(options);
+  const format = pubsubFormat(options.identity);
   const items = createItemReader(format);
   let subscriber: Subscriber | undefined;
   let session: PubsubSession | undefined;

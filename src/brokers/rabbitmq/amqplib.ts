@@ -22,7 +22,7 @@ export interface AmqplibClosable {
 /** What the source uses of an amqplib `Channel`. */
 export interface AmqplibChannel extends AmqplibClosable {
   checkQueue(queue: string): Promise<{ messageCount: number }>;
-  assertQueue?(queue: string, options: { arguments: Record<string, unknown> }): Promise<unknown>;
+  assertQueue(queue: string, options: { arguments: Record<string, unknown> }): Promise<unknown>;
   prefetch(count: number): Promise<unknown>;
   consume(
     queue: string,

@@ -1,5 +1,4 @@
 import { invalidOption } from "../../errors.ts";
-import { refuseOption } from "../../message/refuse-option.ts";
 import { refused } from "../../relay/answer.ts";
 import type { PlainOption, SourceOption } from "../../relay/cloud-event.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
@@ -12,10 +11,15 @@ import { outgoingMessage, type Envelope, type OutgoingMessage } from "./outgoing
 import { wireProperties, type RabbitmqProperties } from "./properties.ts";
 import { Publisher } from "./publisher.ts";
 import { tuned } from "../../util/tuning.ts";
-import { destinationNames } from "../../relay/destination-names.ts";
-import { trueOrFalse, checkNames, warnOfOption } from "../../options/known-options.ts";
+import { destinationRules } from "../../relay/destination-rules.ts";
+import { aFlag, anything, checkOptions, mustBe } from "../../options/option-rules.ts";
 
 type Target = string | ((effect: Effect) => string);
+
+const aTarget = mustBe(
+  "a text or a function",
+  (value) => typeof value === "string" || typeof value === "function",
+);
 
 export interface RabbitmqDestinationOptions extends SourceOption, PlainOption, DeliveryOptions {
   /**
@@ -35,8 +39,7 @@ export interface RabbitmqDestinationOptions extends SourceOption, PlainOption, D
    *
    * @remarks
    * If it is true, and the exchange and the routing key are fixed, a missing binding makes the relay back off instead of
-   * sending effects to quarantine. A missing exchange is always an error. With `queue`, this option is ignored with a
-   * warning.
+   * sending effects to quarantine. A missing exchange is always an error.
    */
   readonly mandatory?: boolean | undefined;
   /**
@@ -59,33 +62,33 @@ export interface RabbitmqDestinationOptions extends SourceOption, PlainOption, D
  * messages are still persistent, and keep their content type.
  */
 export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destination {
-  checkNames("rabbitmqDestination: ", options, {
-    ...destinationNames,
-    client: true,
-    queue: true,
-    exchange: true,
-    routingKey: true,
-    mandatory: true,
-    properties: true,
-    uriSource: true,
-    plain: true,
+  checkOptions("rabbitmqDestination: ", options, {
+    ...destinationRules,
+    client: anything,
+    queue: aTarget,
+    exchange: aTarget,
+    routingKey: aTarget,
+    mandatory: aFlag,
+    properties: anything,
+    uriSource: aFlag,
+    plain: aFlag,
   });
   const { connectTimeoutMs } = tuned(options, { connectTimeoutMs: 10_000 });
-  const { client, queue, exchange, routingKey = "", properties = {} } = options;
+  const {
+    client,
+    queue,
+    exchange,
+    routingKey = "",
+    properties = {},
+    mandatory = true,
+    plain = false,
+  } = options;
   checkClient(client);
   if ((queue === undefined) === (exchange === undefined)) {
     throw invalidOption("Set either queue, or exchange with routingKey.");
   }
-  for (const [field, target] of Object.entries({ queue, exchange, routingKey })) {
-    if (target === undefined || typeof target === "string" || typeof target === "function") continue;
-    refuseOption(`${field} must be a text or a function`, target);
-  }
-  const mandatory = trueOrFalse("mandatory", options.mandatory, true);
   if (!mandatory && !exchange)
-    warnOfOption(
-      "mandatory: false needs an exchange. It is ignored, because a queue that you name must exist.",
-    );
-  const plain = trueOrFalse("plain", options.plain, false);
+    throw invalidOption("mandatory: false needs an exchange, because a queue that you name must exist.");
   // A receiver that compares ids would drop every message but the first.
   if (typeof properties !== "function" && wireProperties(properties).messageId !== undefined && !plain)
     throw invalidOption("properties.messageId would give all messages one id. Make properties a function.");

@@ -1,5 +1,11 @@
 import type { BrokerFacts, DeadLetterFacts } from "../broker-facts.ts";
-import { describeQueue, queuesBehind, type Management, type QueueDescription } from "./management.ts";
+import {
+  aManagement,
+  describeQueue,
+  queuesBehind,
+  type Management,
+  type QueueDescription,
+} from "./management.ts";
 import { defaultAcknowledgementTimeoutMs } from "./queue-facts.ts";
 
 /**
@@ -7,6 +13,7 @@ import { defaultAcknowledgementTimeoutMs } from "./queue-facts.ts";
  * Rejects with `source-failed` if the management API refuses.
  */
 export async function askRabbitmq(management: Management, queue: string): Promise<BrokerFacts> {
+  aManagement(management, "askRabbitmq: management");
   const description = await describeQueue(management, queue);
   return {
     name: `rabbitmq:${queue}`,

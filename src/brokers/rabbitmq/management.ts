@@ -1,7 +1,6 @@
 import { InboxError, invalidOption } from "../../errors.ts";
 import { property, propertyText } from "../../message/property.ts";
-import { tuned } from "../../util/tuning.ts";
-import { checkNames } from "../../options/known-options.ts";
+import { anObjectWith, anything, aText, required, type Rule } from "../../options/option-rules.ts";
 
 /** Where RabbitMQ's management plugin listens. */
 export interface Management {
@@ -28,10 +27,16 @@ export interface QueueDescription {
 
 const answerTimeoutMs = 5_000;
 
+/** The rule for a `Management`. No error shows the URL or the password. */
+export const aManagement: Rule = anObjectWith<Management>({
+  url: required(checkUrl),
+  username: aText,
+  password: anything,
+  vhost: aText,
+});
+
 /** Throws `invalid-option` for a URL with credentials: sooner or later it would end up in a log. */
-export function checkManagement(management: Management): void {
-  checkNames("management.", management, { url: true, username: true, password: true, vhost: true });
-  const { url: text } = management;
+function checkUrl(text: unknown): void {
   const url = typeof text === "string" && URL.canParse(text) ? new URL(text) : undefined;
   if (url !== undefined && /^https?:$/.test(url.protocol) && url.username === "" && url.password === "")
     return;
@@ -90,12 +95,11 @@ async function askManagement(
   [kind, ...path]: readonly [string, ...string[]],
 ): Promise<unknown> {
   const { url, username = "guest", password = "guest", vhost = "/" } = management;
-  const { ask, timeoutMs } = tuned(management, { ask: fetch, timeoutMs: answerTimeoutMs });
   const relative = `api/${[kind, vhost, ...path].map(encodeURIComponent).join("/")}`;
   const token = Buffer.from(`${username}:${password}`).toString("base64");
-  const response = await ask(new URL(relative, `${url.replace(/\/+$/, "")}/`), {
+  const response = await fetch(new URL(relative, `${url.replace(/\/+$/, "")}/`), {
     headers: { authorization: `Basic ${token}` },
-    signal: AbortSignal.timeout(timeoutMs),
+    signal: AbortSignal.timeout(answerTimeoutMs),
   });
   if (response.ok) return response.json();
   await response.body?.cancel();

@@ -1,7 +1,6 @@
 import { ignore, invalidOption } from "../../errors.ts";
 import { isLongerThan } from "../../message/text-rules.ts";
-import { checkNames } from "../../options/known-options.ts";
-import { wholeNumber } from "../../options/whole-number.ts";
+import { aWholeNumber, checkOptions, type OptionRules, type Rule } from "../../options/option-rules.ts";
 
 /** The AMQP properties that you can set. A string has at most 255 bytes. */
 export interface RabbitmqProperties {
@@ -29,29 +28,43 @@ export interface WireProperties extends Omit<RabbitmqProperties, "expiration"> {
 // The broker closes the channel for a longer time, which fails all messages in flight.
 const longestExpirationMs = 315_360_000_000;
 
-/** Checks the properties, and returns them as the clients take them. Throws `invalid-option`. */
+// The value may come from a payload, so the error does not show it.
+const aShortText: Rule = (value, field) => {
+  if (typeof value !== "string" || isLongerThan(value, 255))
+    throw invalidOption(`${field} must be a string of at most 255 bytes.`);
+};
+
+/** A function may take the number from a column that is null. */
+const aNumberUpTo =
+  (most: number): Rule =>
+  (value, field) =>
+    aWholeNumber(0, most)(value ?? 0, field);
+
+const rules: OptionRules<RabbitmqProperties> = {
+  correlationId: aShortText,
+  replyTo: aShortText,
+  priority: aNumberUpTo(255),
+  expiration: aNumberUpTo(longestExpirationMs),
+  appId: aShortText,
+  contentEncoding: aShortText,
+  messageId: aShortText,
+};
+
+/** Checks the properties, and returns them as amqplib takes them. Throws `invalid-option`. */
 export function wireProperties(given: RabbitmqProperties): WireProperties {
-  checkNames("properties.", given, {
-    correlationId: true,
-    replyTo: true,
-    priority: true,
-    expiration: true,
-    appId: true,
-    contentEncoding: true,
-    messageId: true,
-  });
   if (given instanceof Promise) {
     given.catch(ignore);
     throw invalidOption("properties must return an object, not a promise.");
   }
+  checkOptions("properties.", given, rules);
   const { correlationId, replyTo, priority, expiration, appId, contentEncoding, messageId } = given;
-  const texts = { correlationId, replyTo, appId, contentEncoding, messageId };
-  for (const [name, text] of Object.entries(texts)) {
-    if (text === undefined || (typeof text === "string" && !isLongerThan(text, 255))) continue;
-    // The value may come from a payload, so the error does not show it.
-    throw invalidOption(`properties.${name} must be a string of at most 255 bytes.`);
-  }
-  wholeNumber("properties.priority", priority, 0, 0, 255);
-  wholeNumber("properties.expiration", expiration, 0, 0, longestExpirationMs);
-  return { ...texts, priority, expiration: expiration?.toString() };
+  return {
+    correlationId,
+    replyTo,
+    priority,
+    appId,
+    contentEncoding,
+    messageId,
+    expiration: expiration?.toString(),
+  };
 }

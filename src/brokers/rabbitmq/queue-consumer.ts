@@ -1,5 +1,4 @@
 import { answerWithin } from "../../util/within.ts";
-import { tuned } from "../../util/tuning.ts";
 import { Wake } from "../../util/wake.ts";
 import type { AmqplibChannel } from "./amqplib.ts";
 import type { OpenChannel } from "./connection.ts";
@@ -36,7 +35,6 @@ export class QueueConsumer {
     const { channel, lose } = this.#open;
     // To AMQP, 0 means no limit.
     await answerWithin(channel.prefetch(Math.max(1, this.prefetch)), answerTimeoutMs, "setting the prefetch");
-    const usual = tuned(this.#settings, { arguments: {} }).arguments;
     const consuming = channel.consume(
       queue,
       (message) => {
@@ -45,7 +43,7 @@ export class QueueConsumer {
         if (++this.#unacked === this.prefetch && this.#filled.isWaiting) this.#filled.wake();
         receive(amqpMessage(message));
       },
-      { arguments: this.prefetch === 0 ? { ...usual, ...noCredit } : usual, consumerTag: this.#tag },
+      { arguments: this.prefetch === 0 ? noCredit : {}, consumerTag: this.#tag },
     );
     this.#tag = (await answerWithin(consuming, answerTimeoutMs, "subscribing")).consumerTag;
   }

@@ -47,7 +47,7 @@ export class QueueProbe {
     if (this.#expires !== undefined) return this.#expires;
     // No queue can have the value 0, so this does not create a queue that is missing either.
     const refusal = await this.#connection.refusalOf(async (channel) =>
-      channel.assertQueue?.(this.#queue, { arguments: { "x-expires": 0 } }),
+      channel.assertQueue(this.#queue, { arguments: { "x-expires": 0 } }),
     );
     return /inequivalent arg 'x-expires'.* current is (?!none)/.test(refusal) ? true : undefined;
   }

@@ -1,18 +1,28 @@
 import type { Format } from "../../message/formats/format.ts";
-import { sourceFormat, type SourceIdentity } from "../../message/formats/formats.ts";
-import { refuseOption } from "../../message/refuse-option.ts";
-import { wholeNumber } from "../../options/whole-number.ts";
-import { checkKeyOption, type KeyOption } from "../message-key.ts";
+import { toFormat } from "../../message/formats/formats.ts";
+import { aKeyOption, type KeyOption } from "../message-key.ts";
 import type { RabbitmqClient } from "./amqplib.ts";
 import type { AmqpMessage } from "./incoming-message.ts";
 import { checkClient } from "./connection.ts";
-import { checkManagement, type Management } from "./management.ts";
+import { aManagement, type Management } from "./management.ts";
 import type { QueueFacts } from "./queue-facts.ts";
 import { tuned } from "../../util/tuning.ts";
-import { checkNames } from "../../options/known-options.ts";
+import {
+  aFlag,
+  anObjectWith,
+  anyOf,
+  anything,
+  aText,
+  aWholeNumber,
+  checkOptions,
+  mustBe,
+  required,
+  type OptionRules,
+} from "../../options/option-rules.ts";
+import { routeRules, type RouteOptions } from "../source-rules.ts";
 
-/** With `producer`, the id of a message is its property `message_id`. Any other way to find the id is an `identity`. */
-export type RabbitmqOptions = SourceIdentity & {
+/** The options of `rabbitmq`. */
+export interface RabbitmqOptions extends RouteOptions {
   /**
    * Connects with `amqplib`: `() => connect(url)`. Set credentials, TLS and heartbeat there. The source closes the
    * connection when it ends.
@@ -20,8 +30,6 @@ export type RabbitmqOptions = SourceIdentity & {
   readonly client: RabbitmqClient;
   /** An existing classic or quorum queue. The source does not declare, bind or change anything. */
   readonly queue: string;
-  /** The tenant of all messages. Default: none. */
-  readonly tenant?: string | undefined;
   /**
    * Messages with the same key are handled in order: `"routing-key"`, a header, or a function. Prefer the format's
    * `keyHeader` or `keyPath`, because replays and the test kit go by the format. Default: the key that the format finds.
@@ -36,7 +44,7 @@ export type RabbitmqOptions = SourceIdentity & {
   readonly management?: Management | undefined;
   /** What you know about the queue. It takes precedence over what the management API says. */
   readonly queueFacts?: QueueFacts | undefined;
-};
+}
 
 /** Times that only tests change. */
 export interface RabbitmqTiming {
@@ -65,27 +73,37 @@ const usualTiming: RabbitmqTiming = {
 
 const longestGoodbyeMs = 5_000;
 
+const rules: OptionRules<RabbitmqOptions> = {
+  ...routeRules,
+  client: anything,
+  queue: required(
+    mustBe(
+      "a name of 1 to 255 bytes",
+      (value) => typeof value === "string" && value !== "" && Buffer.byteLength(value) <= 255,
+    ),
+  ),
+  key: aKeyOption("routing-key"),
+  prefetch: aWholeNumber(1, 65_535),
+  management: aManagement,
+  queueFacts: anObjectWith<QueueFacts>({
+    type: anyOf("classic", "quorum", "stream"),
+    deliveryLimit: mustBe(
+      'a whole number or "unlimited"',
+      (value) => value === "unlimited" || Number.isInteger(value),
+    ),
+    deadLetterExchange: aText,
+    acknowledgementTimeoutMs: aWholeNumber(1, Number.MAX_SAFE_INTEGER),
+    singleActiveConsumer: aFlag,
+    expires: aFlag,
+  }),
+};
+
 /** Checks the options. Throws `invalid-option`. */
 export function rabbitmqSettings(options: RabbitmqOptions): RabbitmqSettings {
-  const { client, queue, key, prefetch, management, queueFacts = {} } = options;
+  checkOptions("rabbitmq: ", options, rules);
+  const { client, queueFacts = {} } = options;
   checkClient(client);
-  if (typeof queue !== "string" || queue === "" || Buffer.byteLength(queue) > 255) {
-    refuseOption("queue must be a name of 1 to 255 bytes", queue);
-  }
-  checkKeyOption(key, "routing-key");
-  if (prefetch !== undefined) wholeNumber("prefetch", prefetch, 1, 1, 65_535);
-  if (management !== undefined) checkManagement(management);
-  checkNames("queueFacts.", queueFacts, {
-    type: true,
-    deliveryLimit: true,
-    deadLetterExchange: true,
-    acknowledgementTimeoutMs: true,
-    singleActiveConsumer: true,
-    expires: true,
-  });
-  const { acknowledgementTimeoutMs: timeoutMs } = queueFacts;
-  wholeNumber("queueFacts.acknowledgementTimeoutMs", timeoutMs, 1, 1, Number.MAX_SAFE_INTEGER);
   const times = tuned(options, usualTiming);
   const goodbyeMs = Math.min(times.answerTimeoutMs, longestGoodbyeMs);
-  return { ...options, ...times, goodbyeMs, queueFacts, format: sourceFormat("rabbitmq", options) };
+  return { ...options, ...times, goodbyeMs, queueFacts, format: toFormat(options.identity) };
 }

@@ -4,8 +4,6 @@ import { createItemReader } from "../../message/formats/read-items.ts";
 import { findQueueFacts } from "./queue-facts.ts";
 import { RabbitmqSession, streamRefused } from "./rabbitmq-session.ts";
 import { rabbitmqSettings, type RabbitmqOptions } from "./rabbitmq-options.ts";
-import { checkNames } from "../../options/known-options.ts";
-import { refuseInvisible } from "../../message/check-name.ts";
 
 /** What a source has in flight, and what happened so far. */
 export interface RabbitmqProgress {
@@ -43,18 +41,6 @@ export interface RabbitmqSource extends Source {
  * - It unsubscribes from any other quorum queue.
  */
 export function rabbitmq(options: RabbitmqOptions): RabbitmqSource {
-  checkNames("rabbitmq: ", options, {
-    producer: true,
-    identity: true,
-    client: true,
-    queue: true,
-    tenant: true,
-    key: true,
-    prefetch: true,
-    management: true,
-    queueFacts: true,
-  });
-  refuseInvisible("tenant", options.tenant);
   const settings = rabbitmqSettings(options);
   const { queue } = settings;
   const items = createItemReader(settings.format);

@@ -191,7 +191,7 @@ export class QueueSubscription {
     const { signal } = this.#stopping;
     let missingSince: number | undefined;
     for (;;) {
-      await pauseAfterFailure(this.#failures++, signal, this.#settings);
+      await pauseAfterFailure(this.#failures++, signal);
       if (signal.aborted) return;
       try {
         return await this.subscribe();

@@ -10,8 +10,8 @@ import { connectSqs, notAnswered, type SentEntry, type SqsApi, type SqsClient } 
 import { sqsEntry, type SizedEntry } from "./sqs-entry.ts";
 import { checkQueue } from "./sqs-options.ts";
 import { tuned } from "../../util/tuning.ts";
-import { destinationNames } from "../../relay/destination-names.ts";
-import { trueOrFalse, checkNames } from "../../options/known-options.ts";
+import { destinationRules } from "../../relay/destination-rules.ts";
+import { aFlag, anything, checkOptions } from "../../options/option-rules.ts";
 
 export interface SqsDestinationOptions extends PlainOption, DeliveryOptions {
   /** An `SQSClient` of `@aws-sdk/client-sqs`. You close it yourself. */
@@ -45,13 +45,12 @@ const mostEntries = 10;
  * effect that is too large goes to quarantine.
  */
 export function sqsDestination(options: SqsDestinationOptions): Destination {
-  checkNames("sqsDestination: ", options, {
-    ...destinationNames,
-    client: true,
-    queueUrl: true,
-    plain: true,
+  checkOptions("sqsDestination: ", options, {
+    ...destinationRules,
+    client: anything,
+    queueUrl: anything,
+    plain: aFlag,
   });
-  trueOrFalse("plain", options.plain, false);
   const { requests, requestBytes } = tuned<SendLimits>(options, { requests: 8, requestBytes: 262_144 });
   const { client, queueUrl } = options;
   const fifo = isFifoName(checkQueue(client, queueUrl));

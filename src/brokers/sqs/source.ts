@@ -8,8 +8,6 @@ import { connectSqs, type SqsApi } from "./sqs-api.ts";
 import { sqsSettings, type SqsSourceOptions } from "./sqs-options.ts";
 import { SqsSession } from "./sqs-session.ts";
 import { tuned } from "../../util/tuning.ts";
-import { checkNames } from "../../options/known-options.ts";
-import { refuseInvisible } from "../../message/check-name.ts";
 
 export interface SqsSource extends Source {
   /** Counts parts of deliveries that are not messages, by reason. */
@@ -34,14 +32,6 @@ const fewDeliveries = 10;
  * a warning.
  */
 export function sqs(options: SqsSourceOptions): SqsSource {
-  checkNames("sqs: ", options, {
-    producer: true,
-    identity: true,
-    client: true,
-    queueUrl: true,
-    tenant: true,
-  });
-  refuseInvisible("tenant", options.tenant);
   const { now } = tuned(options, { now: () => performance.now() });
   const settings = sqsSettings(options);
   const name = `sqs:${settings.queueName}`;
@@ -59,9 +49,7 @@ export function sqs(options: SqsSourceOptions): SqsSource {
       const { retentionMs } = attributes;
       if (retentionMs !== undefined) intake.kept?.([{ name, retentionMs }]);
       // With a timeout of 0, SQS would deliver each message again at once.
-      const { visibilityTimeoutMs } = tuned(options, {
-        visibilityTimeoutMs: attributes.visibilityTimeoutMs || defaultVisibilityTimeoutMs,
-      });
+      const visibilityTimeoutMs = attributes.visibilityTimeoutMs || defaultVisibilityTimeoutMs;
       session = new SqsSession({ settings, api, items, intake, visibilityTimeoutMs, now });
       session.start();
     },

@@ -1,21 +1,18 @@
 import type { Format } from "../../message/formats/format.ts";
-import { sourceFormat, type SourceIdentity } from "../../message/formats/formats.ts";
+import { toFormat } from "../../message/formats/formats.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
+import { anything, checkOptions } from "../../options/option-rules.ts";
+import { routeRules, type RouteOptions } from "../source-rules.ts";
 import { isFifoName } from "./raw-message.ts";
 import type { SqsClient } from "./sqs-api.ts";
 
-/**
- * With `producer` alone, the id of a message is its SNS MessageId, or else its SQS MessageId, which changes when a message
- * is sent again. An id from the producer is better: `identity: formats.sqs({ idPath: "/eventId", producer: "shop" })`.
- */
-export type SqsSourceOptions = SourceIdentity & {
+/** The options of `sqs`. */
+export interface SqsSourceOptions extends RouteOptions {
   /** An `SQSClient` of `@aws-sdk/client-sqs`. You close it yourself. */
   readonly client: SqsClient;
   /** The URL of the queue, such as `https://sqs.eu-central-1.amazonaws.com/123456789012/orders`. */
   readonly queueUrl: string;
-  /** The tenant of all messages. Default: none. */
-  readonly tenant?: string | undefined;
-};
+}
 
 /** The checked options. */
 export type SqsSettings = SqsSourceOptions & {
@@ -26,8 +23,9 @@ export type SqsSettings = SqsSourceOptions & {
 
 /** Checks the options of a source. Throws `invalid-option`. */
 export function sqsSettings(options: SqsSourceOptions): SqsSettings {
+  checkOptions("sqs: ", options, { ...routeRules, client: anything, queueUrl: anything });
   const queueName = checkQueue(options.client, options.queueUrl);
-  return { ...options, queueName, fifo: isFifoName(queueName), format: sourceFormat("sqs", options) };
+  return { ...options, queueName, fifo: isFifoName(queueName), format: toFormat(options.identity) };
 }
 
 /** Checks the client and the URL, and returns the queue's name. Throws `invalid-option`. */

@@ -6,13 +6,12 @@ import type { ItemReader } from "../../message/formats/read-items.ts";
 import { GroupOrder } from "../group-order.ts";
 import { MessagesInHand } from "../messages-in-hand.ts";
 import { readRaw, sentTimestamp, wasReceivedBefore, type RawMessage } from "./raw-message.ts";
-import { maxRequests, Receiver } from "../receiver.ts";
+import { Receiver } from "../receiver.ts";
 import { errorAdvice, errorName, isMissingQueue, isNetwork } from "./sdk-error.ts";
 import { Settler, type VisibilityChange } from "./settler.ts";
 import { waitSeconds, type SqsApi } from "./sqs-api.ts";
 import type { SqsSettings } from "./sqs-options.ts";
 import { createExtender, retrySeconds, type MessageInHand } from "./visibility.ts";
-import { tuned } from "../../util/tuning.ts";
 
 export interface SessionParts {
   readonly settings: SqsSettings;
@@ -52,7 +51,6 @@ export class SqsSession {
     const { warn } = intake;
     this.#settler = new Settler({ api, fifo: settings.fifo, warn });
     this.#receiver = new Receiver({
-      ...tuned(settings, { maxRequests }),
       maxMessages: 10,
       // Messages that SQS sends to an aborted request are invisible until their visibility timeout is over.
       stopGraceMs: waitSeconds * 1_000 + 2_000,

@@ -3,8 +3,7 @@ import { gunzip, gunzipSync, type ZlibOptions } from "node:zlib";
 import { percentDecoded } from "../../util/percent-decoded.ts";
 import type { Fault } from "../check-message.ts";
 import { storeText, type FormatNotes } from "../create-message.ts";
-import { checkNames } from "../../options/known-options.ts";
-import { refuseOption } from "../refuse-option.ts";
+import { checkOptions, mustBe } from "../../options/option-rules.ts";
 import { readEnvelope, type PartInfo, type TypedName, type UserMessage } from "./as4-envelope.ts";
 import { fault, ignored, malformed, refused } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
@@ -14,8 +13,8 @@ import { noId } from "./no-id.ts";
 import { mimeParts, splitHeaders, type MimePart } from "./mime.ts";
 import { noted } from "./notes.ts";
 import { readTimed } from "./timed.ts";
-import { partNames, withParts, type PartOptions } from "./parts.ts";
-import { parseMediaType } from "./media-type.ts";
+import { partRules, withParts, type PartOptions } from "./parts.ts";
+import { parametersOf } from "./media-type.ts";
 
 export interface As4Options extends PartOptions {
   /** The most bytes of all payload parts after decompression. Default 64 MiB. A larger message is `too-large`. */
@@ -43,9 +42,11 @@ const why: Why = {
  * href, mimeType, base64 }`. An encrypted message goes to quarantine.
  */
 export function as4(options: As4Options = {}): Format {
-  checkNames("as4: ", options, { ...partNames, maxPayloadBytes: true });
+  checkOptions("as4: ", options, {
+    ...partRules,
+    maxPayloadBytes: mustBe("a number of bytes", (value) => typeof value === "number" && value >= 0),
+  });
   const { maxPayloadBytes = 64 * 1024 * 1024 } = options;
-  if (!(maxPayloadBytes >= 0)) refuseOption("maxPayloadBytes must be a number of bytes", maxPayloadBytes);
   const format: Format = {
     name: "as4",
     read(delivery) {
@@ -127,13 +128,14 @@ export function openAs4(delivery: RawDelivery, body: Uint8Array): Opened | strin
     const boundary = /^--([^\r\n]{1,200})\r?\n/.exec(beginning)?.[1] ?? "";
     contentType = `multipart/related; boundary="${boundary.replace(/["\\]/g, "\\$&")}"`;
   }
-  const { type, parameters } = parseMediaType(contentType ?? "");
-  if (!type.startsWith("multipart/")) return { envelope: bytes, parts: undefined };
+  if (contentType === undefined || !/^\s*multipart\//i.test(contentType))
+    return { envelope: bytes, parts: undefined };
+  const parameters = parametersOf(contentType);
+  if (parameters === undefined) return "its content type is malformed";
   const parts = mimeParts(bytes, parameters.get("boundary") ?? "");
   if (typeof parts === "string") return parts;
   const start = parameters.get("start");
-  const root =
-    parts.find((part) => start !== undefined && part.headers.get("content-id") === start) ?? parts[0];
+  const root = parts.find((part) => part.headers.get("content-id") === start) ?? parts[0];
   return root === undefined ? "it has no parts" : { envelope: root.content, parts };
 }
 

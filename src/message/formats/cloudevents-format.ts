@@ -1,16 +1,15 @@
-import { checkNames } from "../../options/known-options.ts";
 import { isRejected } from "../message.ts";
 import { readJson } from "../json-document.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";
 import { propertyText } from "../property.ts";
 import { decodeUtf8 } from "../utf8.ts";
+import { checkOptions } from "../../options/option-rules.ts";
 import { readCloudEvent } from "./cloudevents.ts";
 import { readBinaryCloudEvent } from "./cloudevents-binary.ts";
 import { fault, ignored, malformed, refused, tooManyMessages } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { keyText, optionalHeader } from "./header-value.ts";
-import { parseMediaType } from "./media-type.ts";
-import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { partRules, withParts, type PartOptions } from "./parts.ts";
 import { withBrokerHeaders } from "./broker-headers.ts";
 
 const why: Why = {
@@ -27,8 +26,8 @@ const why: Why = {
  *
  * The producer is the event's `source`. The key is its `partitionkey`, or else the broker's key, or else its `subject`.
  */
-export function cloudevents(options?: PartOptions): Format {
-  checkNames("cloudevents: ", options, partNames);
+export function cloudevents(options: PartOptions = {}): Format {
+  checkOptions("cloudevents: ", options, partRules);
   return withParts(options, {
     name: "cloudevents",
     identityHeaders: ["ce-id", "ce-source"],
@@ -58,7 +57,7 @@ function contentMode({ headers, properties }: RawDelivery): Mode {
   const contentType =
     optionalHeader(headers, "content-type") ?? propertyText(properties, "contentType") ?? "";
   if (!/^\s*application\/cloudevents/i.test(contentType)) return "undeclared";
-  const { type } = parseMediaType(contentType);
+  const type = contentType.split(";", 1)[0]!.trim().toLowerCase();
   if (type === "application/cloudevents+json" || type === "application/cloudevents") return "structured";
   return type === "application/cloudevents-batch+json" ? "batch" : "other";
 }

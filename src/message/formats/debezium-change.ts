@@ -1,4 +1,3 @@
-import { checkNames } from "../../options/known-options.ts";
 import { canonicalJson } from "../canonical-json.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { maxIdBytes } from "../limits.ts";
@@ -12,7 +11,8 @@ import { joinName, joinNameWithin } from "./join-name.ts";
 import { isHeartbeat, unwrapSchema } from "./debezium-schema.ts";
 import { noted } from "./notes.ts";
 import { withFormerIdentity } from "../former-identity.ts";
-import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { checkOptions } from "../../options/option-rules.ts";
+import { partRules, withParts, type PartOptions } from "./parts.ts";
 
 /** The fields of `source` that hold the change's position in the database's log. */
 const positions: Readonly<Record<string, readonly string[]>> = {
@@ -36,8 +36,8 @@ const why: Why = {
  * heartbeats and transaction markers are ignored. The fingerprint leaves out what describes the connector, such as
  * `ts_ms`, the time at which it read the change.
  */
-export function debeziumChange(options?: PartOptions): Format {
-  checkNames("debeziumChange: ", options, partNames);
+export function debeziumChange(options: PartOptions = {}): Format {
+  checkOptions("debeziumChange: ", options, partRules);
   return withParts(options, {
     name: "debezium-change",
     fingerprint: {

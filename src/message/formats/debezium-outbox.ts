@@ -1,13 +1,13 @@
-import { oneOf, checkNames } from "../../options/known-options.ts";
 import { parseJson } from "../../util/parse-json.ts";
-import { producerReader, type NamedProducer } from "./producer.ts";
+import { producerReader, producerRules, type NamedProducer } from "./producer.ts";
 import { ignored, isFault, readAs, refused, type Format, type RawDelivery, type Why } from "./format.ts";
 import { headerTexts, headerValue, keyText, optionalHeader, type IdRule } from "./header-value.ts";
 import { headerNames, noId } from "./no-id.ts";
 import { showValue } from "../show-value.ts";
 import { decodeUtf8 } from "../utf8.ts";
+import { anyOf, aText, checkOptions } from "../../options/option-rules.ts";
 import { isHeartbeat, unwrapSchema } from "./debezium-schema.ts";
-import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { withParts, type PartOptions } from "./parts.ts";
 
 export interface DebeziumOutboxOptions extends NamedProducer, PartOptions {
   /** How the id is read. Use `uuid` if the converter may change between text and bytes. Default `text`. */
@@ -23,10 +23,13 @@ export interface DebeziumOutboxOptions extends NamedProducer, PartOptions {
  * heartbeats are ignored.
  */
 export function debeziumOutbox(options: DebeziumOutboxOptions = {}): Format {
-  checkNames("debeziumOutbox: ", options, { ...partNames, producer: true, idRule: true, idHeader: true });
-  const idRule = oneOf("idRule", options.idRule ?? undefined, ["text", "uuid"]);
+  checkOptions("debeziumOutbox: ", options, {
+    ...producerRules,
+    idRule: anyOf("text", "uuid"),
+    idHeader: aText,
+  });
   const producerOf = producerReader(options);
-  const { idHeader = "id" } = options;
+  const { idHeader = "id", idRule = "text" } = options;
   const why: Why = {
     identity: `the header ${idHeader}, the outbox row's id${idRule === "uuid" ? ", as a UUID in lower case" : ""}`,
     payload: "the event's JSON, taken out of the string or schema that a converter may put round it",

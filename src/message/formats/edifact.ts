@@ -1,4 +1,3 @@
-import { oneOf, checkNames } from "../../options/known-options.ts";
 import { collectItems, ignored, malformed, partsOf, readAs, refused } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { readInterchanges, type EdiParty, type Header, type Interchange } from "./edifact-interchange.ts";
@@ -7,7 +6,8 @@ import { joinName } from "./join-name.ts";
 import { inOneLine, isWrapped, layoutNotes } from "./edi-lines.ts";
 import { noted } from "./notes.ts";
 import { withFormerIdentity } from "../former-identity.ts";
-import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { anyOf, anything, checkOptions } from "../../options/option-rules.ts";
+import { partRules, withParts, type PartOptions } from "./parts.ts";
 
 /** How long a partner's control references are unique: forever, or within the year, month or day of the UNB. */
 export type ReferencePeriod = "ever" | "year" | "month" | "day";
@@ -51,9 +51,11 @@ const why: Why = {
  * differ only in line ends are duplicates.
  */
 export function edifact(options: EdifactOptions = {}): Format {
-  checkNames("edifact: ", options, { ...partNames, period: true, test: true });
-  if (typeof options.period !== "function") oneOf("period", options.period, periods);
-  oneOf("test", options.test, ["ignore", "accept"]);
+  checkOptions("edifact: ", options, {
+    ...partRules,
+    period: typeof options?.period === "function" ? anything : anyOf(...periods),
+    test: anyOf("ignore", "accept"),
+  });
   const format: Format = {
     name: "edifact",
     settings: JSON.stringify([options.period ?? "ever", options.test ?? "ignore"]),

@@ -1,12 +1,12 @@
-import { checkNames } from "../../options/known-options.ts";
 import { readJson } from "../json-document.ts";
+import { checkOptions } from "../../options/option-rules.ts";
 import { isFault, malformed, refused, type Format, type Why } from "./format.ts";
 import { joinName } from "./join-name.ts";
 import { eventId } from "./json-field.ts";
 import { fieldNames, noId } from "./no-id.ts";
 import { sqsGroup } from "./sqs-fields.ts";
 import { readTimed } from "./timed.ts";
-import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { partRules, withParts, type PartOptions } from "./parts.ts";
 
 const why: Why = {
   identity:
@@ -21,8 +21,8 @@ const why: Why = {
  *
  * The producer is the AWS account with the event's `source`. The key is the SQS FIFO group, if any.
  */
-export function eventbridge(options?: PartOptions): Format {
-  checkNames("eventbridge: ", options, partNames);
+export function eventbridge(options: PartOptions = {}): Format {
+  checkOptions("eventbridge: ", options, partRules);
   return withParts(options, {
     name: "eventbridge",
     read(delivery) {

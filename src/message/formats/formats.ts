@@ -7,7 +7,6 @@ import { eventbridge } from "./eventbridge.ts";
 import type { Format } from "./format.ts";
 import { header, nats } from "./header.ts";
 import { json } from "./json.ts";
-import type { NamedProducer } from "./producer.ts";
 import { rabbitmq } from "./rabbitmq.ts";
 import { s3 } from "./s3.ts";
 import { sqs } from "./sqs.ts";
@@ -71,26 +70,10 @@ export const needsProducer = (name: FormatName | DocumentFormatName): boolean =>
  */
 export type FormatChoice = Exclude<FormatName, NeedsOptions> | Format;
 
-/** Give either `producer`, to find ids where the broker's clients usually put them, or another format as `identity`. */
-export type SourceIdentity =
-  | (NamedProducer & {
-      /** The format that finds ids. Give either this or `producer`. */
-      readonly identity?: undefined;
-    })
-  | { readonly producer?: undefined; readonly identity: FormatChoice };
-
-/** Returns the format that a source's options choose. Throws `invalid-option`. */
-export function sourceFormat(
-  usual: "nats" | "rabbitmq" | "sqs" | ((producer?: string) => Format),
-  options: SourceIdentity,
-): Format {
-  const { producer } = options;
-  if (options.identity === undefined)
-    return typeof usual === "function" ? usual(producer) : formatByName(usual, { producer });
-  if (producer === undefined) return toFormat(options.identity);
-  throw invalidOption(
-    'Give producer to the format, not beside identity: formats.header({ idHeader: "message-id", producer: "shop" }).',
-  );
+/** How a source finds the ids of its messages. */
+export interface SourceIdentity {
+  /** The route's `format`. It comes with `...route`. */
+  readonly identity: FormatChoice;
 }
 
 /** Creates the format with this name. Throws `invalid-option`. */

@@ -1,12 +1,10 @@
-import { invalidOption } from "../../errors.ts";
-import { showValue } from "../show-value.ts";
+import { anyOf, anything, checkOptions, mustBe, required } from "../../options/option-rules.ts";
 import { isFault, readAs, refused, type Format, type Why } from "./format.ts";
 import { headerTexts, type IdRule } from "./header-value.ts";
 import { idHeader as findId } from "./no-id.ts";
 import { partitionKey } from "./partition-key.ts";
-import { producerReader, type NamedProducer } from "./producer.ts";
-import { oneOf, checkNames } from "../../options/known-options.ts";
-import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { producerReader, producerRules, type NamedProducer } from "./producer.ts";
+import { withParts, type PartOptions } from "./parts.ts";
 import { headerPlace } from "./place.ts";
 
 export interface HeaderOptions extends NamedProducer, PartOptions {
@@ -18,24 +16,18 @@ export interface HeaderOptions extends NamedProducer, PartOptions {
   readonly idRule?: IdRule | undefined;
 }
 
+const aHeaderName = mustBe("the name of a header", (value) => typeof value === "string" && value !== "");
+
+const natsRules = { ...producerRules, idRule: anyOf("text", "uuid"), tenantHeader: anything };
+
 /**
  * Messages with their id in a header of Kafka, HTTP, NATS or AMQP. Throws `invalid-option`.
  *
  * The key is the broker's, or else the header `ce-partitionkey`, as with `nats` and `rabbitmq`.
  */
 export function header(options: HeaderOptions): Format {
-  checkNames("header: ", options, {
-    ...partNames,
-    producer: true,
-    idHeader: true,
-    idRule: true,
-    tenantHeader: true,
-  });
-  const idRule = oneOf("idRule", options.idRule ?? undefined, ["text", "uuid"]);
-  const { idHeader, tenantHeader } = options;
-  if (typeof idHeader !== "string" || idHeader === "") {
-    throw invalidOption(`idHeader must be the name of a header, not ${showValue(idHeader)}.`);
-  }
+  checkOptions("header: ", options, { ...natsRules, idHeader: required(aHeaderName) });
+  const { idHeader, idRule = "text", tenantHeader } = options;
   const producerOf = producerReader(options);
   const why: Why = {
     identity: `the header ${idHeader}${idRule === "uuid" ? ", as a UUID in lower case" : ""}`,
@@ -62,7 +54,7 @@ export function header(options: HeaderOptions): Format {
 }
 
 /** NATS JetStream messages, with the publisher's id in the header `Nats-Msg-Id`. */
-export const nats = (options: NamedProducer & PartOptions = {}): Format => ({
-  ...header({ ...options, idHeader: "Nats-Msg-Id" }),
-  name: "nats",
-});
+export function nats(options: NamedProducer & PartOptions = {}): Format {
+  checkOptions("nats: ", options, natsRules);
+  return { ...header({ ...options, idHeader: "Nats-Msg-Id" }), name: "nats" };
+}

@@ -1,15 +1,16 @@
-import { checkNames, warnOfOption } from "../../options/known-options.ts";
+import { invalidOption } from "../../errors.ts";
 import type { Fault } from "../check-message.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { parsePointer } from "../json-pointer.ts";
 import { showValue } from "../show-value.ts";
+import { anything, checkOptions } from "../../options/option-rules.ts";
 import { isFault, malformed, readAs, refused, type Format, type Why } from "./format.ts";
 import { keyText } from "./header-value.ts";
 import { idField, jsonField } from "./json-field.ts";
 import { fieldNames, noId } from "./no-id.ts";
-import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { withParts, type PartOptions } from "./parts.ts";
 import { fieldPlace } from "./place.ts";
-import { producerReader, type NamedProducer } from "./producer.ts";
+import { producerReader, producerRules, type NamedProducer } from "./producer.ts";
 
 /** Which fields of a JSON document hold the parts of a message. Give either `producer` or `producerPath`. */
 export type JsonOptions = JsonFields &
@@ -30,16 +31,17 @@ interface JsonFields extends PartOptions {
 
 /** Plain JSON documents with their id in a field. Throws `invalid-option`. */
 export function json(options: JsonOptions): Format {
-  checkNames("json: ", options, {
-    idPath: true,
-    producer: true,
-    producerPath: true,
-    tenantPath: true,
-    ...partNames,
+  checkOptions("json: ", options, {
+    ...producerRules,
+    idPath: anything,
+    producerPath: anything,
+    tenantPath: anything,
   });
   const { idPath, producerPath, tenantPath } = options;
   if (options.producer !== undefined && producerPath !== undefined)
-    warnOfOption("json: producer is ignored, because producerPath is given.");
+    throw invalidOption(
+      "json: Give either producer or producerPath. If messages were applied with both, keep producerPath.",
+    );
   const idTokens = parsePointer(idPath, "idPath");
   const producerOf = producerPath === undefined ? namedProducer(options) : producerField(producerPath);
   const why: Why = {

@@ -1,38 +1,18 @@
-/** A parsed content type. The type and the names of parameters are in lower case. */
-export interface MediaType {
-  readonly type: string;
-  readonly parameters: ReadonlyMap<string, string>;
-}
+import { MIMEType, type MIMEParams } from "node:util";
 
-/** Parses a content type. If a parameter occurs twice, the first one counts. */
-export function parseMediaType(text: string): MediaType {
-  const parts = splitOutsideQuotes(text);
-  const parameters = new Map<string, string>();
-  for (const part of parts.slice(1)) {
-    const at = part.indexOf("=");
-    if (at === -1) continue;
-    const name = part.slice(0, at).trim().toLowerCase();
-    const value = part.slice(at + 1).trim();
-    const quoted = value.length >= 2 && value.startsWith('"') && value.endsWith('"');
-    if (!parameters.has(name))
-      parameters.set(name, quoted ? value.slice(1, -1).replace(/\\(.)/g, "$1") : value);
-  }
-  return { type: (parts[0] ?? "").trim().toLowerCase(), parameters };
-}
+// MIMEType takes quadratic time for a run of spaces.
+const maxLength = 2_048;
 
-function splitOutsideQuotes(text: string): string[] {
-  const parts: string[] = [];
-  let start = 0;
-  let quoted = false;
-  for (let i = 0; i < text.length; i++) {
-    const c = text.charCodeAt(i);
-    if (c === 0x22) quoted = !quoted;
-    else if (c === 0x5c && quoted) i++;
-    else if (c === 0x3b && !quoted) {
-      parts.push(text.slice(start, i));
-      start = i + 1;
-    }
+// MIMEType skips or shortens a malformed parameter. A message could then be read from another part, so such a text is refused.
+const wellFormed = /^[^;"]+(?:;\s*(?:[\w*.+-]+\s*=\s*(?:[!#-:<-~]+|"(?:[^"\\\p{Cc}]|\\[ -~])*")\s*)?)*$/u;
+
+/** Returns the parameters of a content type, or `undefined` if it is malformed. If a parameter occurs twice, the first one counts. */
+export function parametersOf(contentType: string): MIMEParams | undefined {
+  if (contentType.length > maxLength || !wellFormed.test(contentType)) return undefined;
+  try {
+    // MIME allows spaces around an equals sign, but MIMEType does not. So those outside of quotes are removed.
+    return new MIMEType(contentType.replace(/("(?:[^"\\]|\\.)*")|\s+/g, "$1")).params;
+  } catch {
+    return undefined;
   }
-  parts.push(text.slice(start));
-  return parts;
 }

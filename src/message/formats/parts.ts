@@ -1,4 +1,3 @@
-import { warnOfOption, type OptionNames } from "../../options/known-options.ts";
 import type { Fault } from "../check-message.ts";
 import { addNotes, changeMessage } from "../create-message.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
@@ -14,6 +13,7 @@ import { noTimeWarning, withTime } from "./timed.ts";
 import { mapReceived } from "./undecoded.ts";
 import { carryingFingerprint } from "./notes.ts";
 import { invalidOption } from "../../errors.ts";
+import { anObjectWith, anyOf, anything, type OptionRules } from "../../options/option-rules.ts";
 import { keepingBrokerHeaders } from "./broker-headers.ts";
 
 /** Where any format finds the type, key, tenant and time. A path is a JSON pointer (RFC 6901) into the payload. */
@@ -50,15 +50,16 @@ export interface PartOptions {
   readonly timeHeader?: string | undefined;
 }
 
-export const partNames: OptionNames<PartOptions> = {
-  typePath: true,
-  typeHeader: true,
-  typeFrom: true,
-  keyPath: true,
-  keyHeader: true,
-  tenantFrom: true,
-  timePath: true,
-  timeHeader: true,
+/** A path or a header is checked when its place is made. */
+export const partRules: OptionRules<PartOptions> = {
+  typePath: anything,
+  typeHeader: anything,
+  typeFrom: anyOf("topic"),
+  keyPath: anything,
+  keyHeader: anything,
+  tenantFrom: anObjectWith({ path: anything, header: anything }),
+  timePath: anything,
+  timeHeader: anything,
 };
 
 type Part = "type" | "key" | "tenant" | "time";
@@ -86,10 +87,10 @@ export function withParts(
   const format = carryingFingerprint(makesOwnHeaders ? keepingBrokerHeaders(plain) : plain);
   const given = options ?? {};
   const places: Places = {
-    type: typePlace(given, format),
-    key: placeOf("key", given, format),
+    type: typePlace(given),
+    key: placeOf("key", given),
     tenant: tenantPlace(given.tenantFrom) ?? ownTenant,
-    time: placeOf("time", given, format),
+    time: placeOf("time", given),
   };
   const { type, key, tenant, time } = places;
   if ((type ?? key ?? tenant ?? time) === undefined) return format;
@@ -123,29 +124,23 @@ export function withParts(
   };
 }
 
-function typePlace(options: PartOptions, format: Format): Place | undefined {
-  const named = placeOf("type", options, format);
+function typePlace(options: PartOptions): Place | undefined {
+  const named = placeOf("type", options);
   if (options.typeFrom === undefined) return named;
-  if (options.typeFrom !== "topic") refuseOption('typeFrom must be "topic"', options.typeFrom);
   if (named !== undefined) throw invalidOption("Give only one of typeFrom, typePath and typeHeader.");
   return topicPlace;
 }
 
-function placeOf(part: Exclude<Part, "tenant">, options: PartOptions, format: Format): Place | undefined {
+function placeOf(part: Exclude<Part, "tenant">, options: PartOptions): Place | undefined {
   const path = options[`${part}Path`] ?? undefined;
   const header = options[`${part}Header`] ?? undefined;
   if (header === undefined) return path === undefined ? undefined : fieldPlace(path, `${part}Path`);
   if (path === undefined) return headerPlace(header, `${part}Header`);
-  // Each format keeps the one that it has always read.
-  const readsHeader = format.name === "header";
-  warnOfOption(
-    `Give either ${part}Path or ${part}Header. ${part}${readsHeader ? "Path" : "Header"} is ignored.`,
-  );
-  return readsHeader ? headerPlace(header, `${part}Header`) : fieldPlace(path, `${part}Path`);
+  throw invalidOption(`Give either ${part}Path or ${part}Header.`);
 }
 
 /**
- * The option is not called `tenantPath` or `tenantHeader`, because most formats have always ignored those names. A tenant is part of the
+ * The option is not called `tenantPath` or `tenantHeader`, because most formats ignored those names up to 0.12.0. A tenant is part of the
  * identity, so a program that has passed one would apply its old messages again.
  */
 function tenantPlace(from: PartOptions["tenantFrom"]): Place | undefined {

@@ -1,9 +1,9 @@
-import { checkNames } from "../../options/known-options.ts";
 import { invalidOption } from "../../errors.ts";
 import { checkIdentity } from "../check-message.ts";
 import { printable, showValue } from "../show-value.ts";
 import { refuseInvisible } from "../check-name.ts";
-import { partNames, type PartOptions } from "./parts.ts";
+import { anything, checkOptions, type OptionRules } from "../../options/option-rules.ts";
+import { partRules, type PartOptions } from "./parts.ts";
 
 /** For formats whose messages do not name their producer. */
 export interface RequiredProducer {
@@ -29,9 +29,12 @@ export interface NamedProducer {
   readonly producer?: string | undefined;
 }
 
+/** For a format that takes `producer`. `producerReader` checks its value. */
+export const producerRules: OptionRules<ProducerOption> = { ...partRules, producer: anything };
+
 /** Checks the options of a format for webhooks. Throws `invalid-option`. */
 export function checkProducerOption(format: string, options: ProducerOption): void {
-  checkNames(`${format}: `, options, { ...partNames, producer: true });
+  checkOptions(`${format}: `, options, producerRules);
   producerReader({ producer: options.producer ?? undefined });
 }
 

@@ -1,13 +1,13 @@
-import { checkNames } from "../../options/known-options.ts";
 import { isDate } from "node:util/types";
 import { valueText } from "./header-value.ts";
 import { fieldNames, noId } from "./no-id.ts";
 import { isFault, readAs, refused, type Format, type Why } from "./format.ts";
 import { partitionKey } from "./partition-key.ts";
-import { producerReader, type NamedProducer } from "./producer.ts";
+import { producerReader, producerRules, type NamedProducer } from "./producer.ts";
 import { property, propertyText } from "../property.ts";
 import { unixTime } from "../read-time.ts";
-import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { checkOptions } from "../../options/option-rules.ts";
+import { withParts, type PartOptions } from "./parts.ts";
 
 const why: Why = {
   identity:
@@ -22,7 +22,7 @@ const why: Why = {
  * tag changes with each delivery, and two equal payments have the same hash.
  */
 export function rabbitmq(options: NamedProducer & PartOptions = {}): Format {
-  checkNames("rabbitmq: ", options, { ...partNames, producer: true });
+  checkOptions("rabbitmq: ", options, producerRules);
   const producerOf = producerReader(options);
   return withParts(options, {
     name: "rabbitmq",

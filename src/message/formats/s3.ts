@@ -1,8 +1,8 @@
-import { checkNames } from "../../options/known-options.ts";
 import { percentDecoded } from "../../util/percent-decoded.ts";
 import { withFormerIdentity } from "../former-identity.ts";
 import { readJson } from "../json-document.ts";
 import { maxIdBytes, maxMessagesPerDelivery } from "../limits.ts";
+import { checkOptions } from "../../options/option-rules.ts";
 import { ignored, malformed, partsOf, refused, tooManyMessages } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { joinName, joinNameWithin } from "./join-name.ts";
@@ -10,7 +10,7 @@ import { fieldNames, noId } from "./no-id.ts";
 import { snsNotification } from "./sns-envelope.ts";
 import { noted } from "./notes.ts";
 import { readTimed } from "./timed.ts";
-import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { partRules, withParts, type PartOptions } from "./parts.ts";
 
 const why: Why = {
   identity: "the event's name, sequencer, version and object key, in the bucket's name: the record has no id",
@@ -25,8 +25,8 @@ const why: Why = {
  *
  * The producer is the bucket, and the key is the bucket with the object.
  */
-export function s3(options?: PartOptions): Format {
-  checkNames("s3: ", options, partNames);
+export function s3(options: PartOptions = {}): Format {
+  checkOptions("s3: ", options, partRules);
   const format: Format = {
     name: "s3",
     // It is part of the id, and may be padded in another way.

@@ -1,4 +1,3 @@
-import { checkNames } from "../../options/known-options.ts";
 import { parsePointer } from "../json-pointer.ts";
 import { readJson } from "../json-document.ts";
 import { parseRfc3339 } from "../rfc3339.ts";
@@ -8,13 +7,14 @@ import { isFault, malformed, readAs, refused, type Format, type Why } from "./fo
 import { headerTexts, setHeader } from "./header-value.ts";
 import { idField } from "./json-field.ts";
 import { fieldNames, noId } from "./no-id.ts";
-import { producerReader, type NamedProducer } from "./producer.ts";
+import { producerReader, producerRules, type NamedProducer } from "./producer.ts";
 import { withFormerIdentity } from "../former-identity.ts";
 import { mapReceived } from "./undecoded.ts";
 import { snsHeaders, snsNotification } from "./sns-envelope.ts";
 import { sqsGroup } from "./sqs-fields.ts";
-import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { withParts, type PartOptions } from "./parts.ts";
 import { propertyText } from "../property.ts";
+import { anything, checkOptions } from "../../options/option-rules.ts";
 
 export interface SqsOptions extends NamedProducer, PartOptions {
   /**
@@ -39,7 +39,7 @@ const fromQueue = whyOf(
 
 /** Messages from an SQS queue, sent directly or through SNS. */
 export function sqs(options: SqsOptions = {}): Format {
-  checkNames("sqs: ", options, { ...partNames, producer: true, idPath: true });
+  checkOptions("sqs: ", options, { ...producerRules, idPath: anything });
   const producerOf = producerReader(options);
   const { idPath } = options;
   const tokens = idPath === undefined ? undefined : parsePointer(idPath, "idPath");

@@ -15,7 +15,7 @@ export interface Undecoded extends RejectedMessage {
 export const isUndecoded = (received: Received): received is Undecoded => "decode" in received;
 
 const notDecoded =
-  "The format is async. Use it with inbox.run, httpReceiver or sqsLambda, which wait for it.";
+  "The format is async. Use it with a route's source, its webhook or sqsLambda, which wait for it.";
 
 /** Returns the only item of a delivery that `decode` reads later. */
 export const undecoded = (delivery: RawDelivery, decode: Undecoded["decode"]): readonly ReadItem[] =>

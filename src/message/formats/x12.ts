@@ -1,4 +1,4 @@
-import { oneOf, checkNames } from "../../options/known-options.ts";
+import { anyOf, checkOptions } from "../../options/option-rules.ts";
 import {
   fixedSegment,
   segmentElements,
@@ -16,7 +16,7 @@ import { noId } from "./no-id.ts";
 import { joinName } from "./join-name.ts";
 import { inOneLine, isWrapped, layoutNotes } from "./edi-lines.ts";
 import { noted } from "./notes.ts";
-import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { partRules, withParts, type PartOptions } from "./parts.ts";
 
 export interface X12Options extends PartOptions {
   /** Whether each interchange is a message, or each functional group. Default `interchange`. */
@@ -60,9 +60,12 @@ const whyOf = (unit: "interchange" | "group"): Why => ({
  * differ only in line ends are duplicates.
  */
 export function x12(options: X12Options = {}): Format {
-  checkNames("x12: ", options, { ...partNames, unit: true, test: true });
-  const unit = oneOf("unit", options.unit, ["interchange", "group"]);
-  const test = oneOf("test", options.test, ["ignore", "accept"]);
+  checkOptions("x12: ", options, {
+    ...partRules,
+    unit: anyOf("interchange", "group"),
+    test: anyOf("ignore", "accept"),
+  });
+  const { unit = "interchange", test = "ignore" } = options;
   const why = whyOf(unit);
   const format: Format = {
     name: "x12",

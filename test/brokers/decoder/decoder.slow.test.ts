@@ -10,11 +10,11 @@ import { custom, decoded, firstOf, type Format } from "../../../src/message/form
 import { decodeAll } from "../../../src/message/formats/undecoded.ts";
 import { isRejected } from "../../../src/message/message.ts";
 import { chosenSource } from "../../../src/operate/replay/chosen-source.ts";
-import { declaredBasis } from "../../../src/operate/replay/declared-basis.ts";
 import { recall } from "../../../src/operate/replay/memory.ts";
 import { replayTarget } from "../../../src/operate/replay/policy.ts";
+import { consumerModule } from "../../cli/consumer-module.ts";
 import { runHere } from "../../cli/in-process.ts";
-import { handlerPath, runCase } from "../../cli/run-case.ts";
+import { runCase } from "../../cli/run-case.ts";
 import { runInbox } from "../../cli/run-inbox.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";
 import { testIntake } from "../../support/intake.ts";
@@ -117,12 +117,7 @@ test("a correction decodes first, and leaves out what the consumer never applied
   await inbox.run(batches([["a"]]), () => undefined).finished;
   const target = replayTarget({ kind: "compensate", of: inbox.consumer, migration: "fix" });
   const options = {
-    choose: (
-      await recall(store, target, {
-        home: undefined,
-        basis: declaredBasis({ home: undefined, allowDoubts: undefined, allowMissingSchema: undefined }),
-      })
-    ).choose,
+    choose: (await recall(store, target, { home: undefined })).choose,
     onChoice() {},
   };
   await inboxWith({ consumer: "fix" }).run(chosenSource(batches([["a", "b"]]), options), recordEffect)
@@ -179,8 +174,8 @@ test("a repair applies a message whose schema was unknown, and its copy is a dup
   assert.deepEqual([await effects(), await admin.listQuarantine({ status: "open" })], [{ a: 1 }, []]);
 });
 
-test("the commands decode with --decoder", async (t) => {
-  const { cwd, env, pool } = await runCase(t);
+test("identify decodes with --decoder, and run with the route's format", async (t) => {
+  const { cwd, env, pool, schema } = await runCase(t);
   const [decoder, file] = [join(cwd, "decoder.mjs"), join(cwd, "records.ndjson")];
   writeFileSync(
     decoder,
@@ -190,7 +185,9 @@ test("the commands decode with --decoder", async (t) => {
   const flags = ["--decoder", decoder, "--identity", "cloudevents"];
   const identified = await runHere(["identify", file, ...flags, "--json"], { env });
   assert.match(identified.stdout, /"id":"p255".*"is":"new".*\n.*"is":"duplicate"/, identified.stderr);
-  const run = await runInbox(["run", handlerPath("record"), "--source", file, ...flags], { cwd, env });
+  const format = `formats.decoded((await import(${JSON.stringify(decoder)})).default, "cloudevents")`;
+  const module = consumerModule(cwd, "record", { schema, format });
+  const run = await runInbox(["run", module, "--source", file], { cwd, env });
   assert.equal(run.code, 0, run.stderr);
   assert.deepEqual((await pool.query("select message_id from applied")).rows, [{ message_id: "p255" }]);
   assert.match((await runHere(["identify", file, "--decoder", decoder], { env })).stderr, /--decoder needs/);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import { jetstream, jetstreamManager } from "@nats-io/jetstream";
 import { connect, headers } from "@nats-io/transport-node";
+import { formats } from "../../../src/index.ts";
 import { isAgain, isRefused, isSent, type Answer } from "../../../src/relay/answer.ts";
 import { natsDestination, type NatsDestinationOptions } from "../../../src/brokers/nats/destination.ts";
 import { effectOf } from "../../../src/relay/effect.ts";
@@ -35,7 +36,7 @@ const deliverer =
 const errorOf = (answer: Answer): string => ("error" in answer ? String(answer.error) : "");
 
 const sourceOf = ({ jetstream, stream, consumer }: TestStream) =>
-  nats({ jetstream, stream, consumer, producer: "orders" });
+  nats({ jetstream, stream, consumer, identity: formats.nats({ producer: "orders" }) });
 
 test("what is sent twice is in the stream once, and applied once by an inbox with default options", async (t) => {
   const at = await testStream(t);

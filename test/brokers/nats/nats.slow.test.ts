@@ -1,6 +1,7 @@
 import { nanos } from "@nats-io/transport-node";
 import assert from "node:assert/strict";
 import test from "node:test";
+import { formats } from "../../../src/index.ts";
 import { isRejected } from "../../../src/message/message.ts";
 import { isPublished, nats } from "../../../src/nats.ts";
 import { ownService } from "../../support/services/service.ts";
@@ -197,7 +198,13 @@ test("wrong options fail where the source is made", () => {
     [{ key: "topic" }, /key must be/],
   ];
   for (const [given, message] of wrong) {
-    const options = { jetstream, stream: "s", consumer: "c", producer: "shop", ...given };
+    const options = {
+      jetstream,
+      stream: "s",
+      consumer: "c",
+      identity: formats.nats({ producer: "shop" }),
+      ...given,
+    };
     assert.throws(() => nats(options), { code: "invalid-option", message });
   }
 });

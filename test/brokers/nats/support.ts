@@ -2,6 +2,7 @@ import { jetstream, jetstreamManager, type ConsumerConfig, type JetStreamClient 
 import { connect, headers, nanos, type NatsConnection } from "@nats-io/transport-node";
 import { randomUUID } from "node:crypto";
 import type { TestContext } from "node:test";
+import { formats } from "../../../src/index.ts";
 import type { FormatChoice } from "../../../src/message/formats/formats.ts";
 import { isRejected } from "../../../src/message/message.ts";
 import type { NatsOptions, NatsSource } from "../../../src/nats.ts";
@@ -87,7 +88,7 @@ export interface Driven {
 const patienceMs = 60_000;
 
 /** Without `identity` messages are of the producer "shop". */
-type DriveOptions = Partial<Omit<NatsOptions, "producer" | "identity">> & {
+type DriveOptions = Partial<Omit<NatsOptions, "identity">> & {
   readonly identity?: FormatChoice;
   readonly missingConsumerMs?: number;
   readonly knownLogs?: NonNullable<Intake["knownLogs"]>;
@@ -106,7 +107,7 @@ export async function drive(
         stream,
         consumer,
         jetstream,
-        ...(identity === undefined ? { producer: "shop" } : { identity }),
+        identity: identity ?? formats.nats({ producer: "shop" }),
         ...options,
       },
       { missingConsumerMs },

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { formats } from "../../../src/index.ts";
 import { pubsub } from "../../../src/pubsub.ts";
 import { pubsubDestination, type Destination } from "../../../src/relay.ts";
 import { isAgain, isSent, type Answer } from "../../../src/relay/answer.ts";
@@ -34,19 +35,19 @@ const kindOf = (answer: Answer | undefined): string =>
           ? "unclear"
           : "again";
 
-for (const identity of [{ producer: "orders" }, { identity: "cloudevents" }] as const)
-  test(`what is published twice is applied once and in order by an inbox with ${JSON.stringify(identity)}`, async (t) => {
+for (const identity of [formats.header({ idHeader: "id", producer: "orders" }), formats.cloudevents()])
+  test(`what is published twice is applied once and in order by a route with the format ${identity.name}`, async (t) => {
     const topic = await testTopic(t, { enableMessageOrdering: true });
     if (topic === undefined) return;
     const { client, name } = topic;
     const rows = await roundTrip(t, {
       destination: pubsubDestination({ client, topic: name }),
-      source: pubsub({ client, subscription: name, ...identity }),
+      source: pubsub({ client, subscription: name, identity }),
       ...{ copies: 2, keyed: true },
     });
     for (const { key, id } of rows) {
       assert.match(key!, /^account \d$/);
-      assert.match(id, "identity" in identity ? /^receipt\/\d+$/ : /^sha256-/);
+      assert.match(id, identity.name === "cloudevents" ? /^receipt\/\d+$/ : /^sha256-/);
     }
   });
 

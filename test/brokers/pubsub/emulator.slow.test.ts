@@ -9,7 +9,7 @@ import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { toNodeListener } from "../../../src/http.ts";
 import { pubsub, pubsubPush } from "../../../src/pubsub.ts";
-import { createAdmin, formats } from "../../../src/index.ts";
+import { createAdmin } from "../../../src/index.ts";
 import { pubsubDestination } from "../../../src/relay.ts";
 import { testInbox } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
@@ -17,7 +17,7 @@ import { programPath, startBroker } from "../../support/services/broker.ts";
 import { until } from "../../support/wait.ts";
 import { idsOf } from "../queues.ts";
 import { roundTrip } from "../round-trip.ts";
-import { payment } from "./support.ts";
+import { byAttribute, payment } from "./support.ts";
 import { createTopic, type SubscriptionSettings } from "./topic.ts";
 
 const library = "/usr/lib/google-cloud-sdk/platform/pubsub-emulator/lib";
@@ -54,7 +54,7 @@ test("with Google's emulator", { skip }, async (suite) => {
       const handled: string[] = [];
       let most = 0;
       const start = () => {
-        const source = pubsub({ client, subscription: name, producer: "shop" });
+        const source = pubsub({ client, subscription: name, identity: byAttribute });
         const run = inboxWith({}).run(source, async ({ id }) => {
           handled.push(id);
           most = Math.max(most, source.progress().unsettled);
@@ -89,7 +89,7 @@ test("with Google's emulator", { skip }, async (suite) => {
     await publish(idsOf("p", 5).map((id) => payment(id)));
     const { inbox } = await testInbox(t);
     for (const outcome of ["applied", "duplicate"] as const) {
-      const run = inbox.run(pubsub({ client, subscription: name, producer: "shop" }), () => undefined);
+      const run = inbox.run(pubsub({ client, subscription: name, identity: byAttribute }), () => undefined);
       onTestEnd(t, async () => void (await run.stop()));
       await until(() => run.stats().settled >= 5);
       assert.equal((await run.stop()).outcomes[outcome], 5);
@@ -109,7 +109,7 @@ test("with Google's emulator", { skip }, async (suite) => {
   await suite.test("a pushed message that fails is pushed again", async (t) => {
     // The emulator sends no token.
     const { inbox } = await testInbox(t, {
-      format: formats.header({ idHeader: "id", producer: "shop" }),
+      format: byAttribute,
       webhook: { receiver: (route) => pubsubPush({ ...route, verify: false }) },
     });
     const seen: string[] = [];

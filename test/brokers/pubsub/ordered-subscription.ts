@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { formats } from "../../../src/index.ts";
 import { pubsubFormat } from "../../../src/brokers/pubsub/pubsub-format.ts";
 import { PubsubSession } from "../../../src/brokers/pubsub/pubsub-session.ts";
 import type { Pulled, Subscriber } from "../../../src/brokers/pubsub/subscription-api.ts";
@@ -42,7 +43,7 @@ export class OrderedSubscription {
   source(): Source {
     const subscriber = { name: "ordered", service: this.#service() } as unknown as Subscriber;
     const subscription = { enableMessageOrdering: true };
-    const items = createItemReader(pubsubFormat({ producer: "shop" }));
+    const items = createItemReader(pubsubFormat(formats.header({ idHeader: "id", producer: "shop" })));
     let session: PubsubSession;
     return {
       name: "pubsub:ordered",

@@ -6,7 +6,8 @@ import test from "node:test";
 import { pubsub, pubsubMessageId } from "../../../src/pubsub.ts";
 import { formats } from "../../../src/index.ts";
 import { askPubsub } from "../../../src/retention.ts";
-import { handlerPath, summaryIn } from "../../cli/run-case.ts";
+import { consumerModule } from "../../cli/consumer-module.ts";
+import { summaryIn } from "../../cli/run-case.ts";
 import { finished, runInbox, spawnInbox } from "../../cli/run-inbox.ts";
 import { testInbox } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
@@ -20,20 +21,20 @@ import {
   runExample,
   stoppedAfter,
 } from "../../support/run-example.ts";
+import { ownDirectory } from "../files/harness.ts";
 import { brokerService, consumerWith, exampleFile } from "../documented-programs.ts";
 import { until } from "../../support/wait.ts";
-import { payment, testTopic } from "./support.ts";
+import { byAttribute, payment, testTopic } from "./support.ts";
 
 const day = 86_400_000;
 
 test("a bad option is refused, and says what is expected", () => {
-  const good = { client: localPubsub("127.0.0.1:1"), subscription: "orders", producer: "shop" };
+  const good = { client: localPubsub("127.0.0.1:1"), subscription: "orders", identity: byAttribute };
   for (const [bad, message] of [
     [{ client: { credentials: "secret" } }, /^client must be new PubSub\(\) of @google-cloud\/pubsub\.$/],
     [{ subscription: "" }, /subscription must be a name/],
     [{ subscription: "projects/shop/topics/orders" }, /subscription must be a name/],
-    [{ producer: undefined }, /producer must name the application/],
-    [{ identity: "cloudevents" }, /Give producer to the format/],
+    [{ identity: undefined }, /identity must be the route's format/],
   ] as const)
     assert.throws(() => pubsub({ ...good, ...bad } as never), { code: "invalid-option", message });
   assert.throws(() => pubsubMessageId(undefined as never), { code: "invalid-option" });
@@ -58,7 +59,12 @@ for (const [what, prefix, change, message] of [
     if (topic === undefined) return;
     await topic.publish([payment("p1")]);
     const { inbox } = await testInbox(t);
-    const source = pubsub({ client: topic.client, subscription: topic.name, producer: "shop", ...change });
+    const source = pubsub({
+      client: topic.client,
+      subscription: topic.name,
+      identity: byAttribute,
+      ...change,
+    });
     await assert.rejects(inbox.run(source, () => assert.fail()).finished, { code: "source-failed", message });
     assert.equal(await topic.unacknowledged(), 1);
   });
@@ -69,7 +75,7 @@ test("a server that cannot be reached at startup ends the run with a clear error
   await once(server, "listening");
   onTestEnd(t, () => void server.close());
   const client = localPubsub(`127.0.0.1:${(server.address() as AddressInfo).port}`);
-  const source = pubsub({ client, subscription: "orders", producer: "shop" });
+  const source = pubsub({ client, subscription: "orders", identity: byAttribute });
   await assert.rejects(inbox.run(source, () => assert.fail()).finished, {
     code: "source-failed",
     message: /did not answer within 10 seconds/,
@@ -123,7 +129,7 @@ test("a push subscription is refused", async (t) => {
   const topic = await testTopic(t, { pushConfig: { pushEndpoint: "http://127.0.0.1:1/" } });
   if (topic === undefined) return;
   const { inbox } = await testInbox(t);
-  const source = pubsub({ client: topic.client, subscription: topic.subscription, producer: "shop" });
+  const source = pubsub({ client: topic.client, subscription: topic.subscription, identity: byAttribute });
   await assert.rejects(inbox.run(source, () => undefined).finished, { message: /pubsubPush/ });
 });
 
@@ -138,7 +144,7 @@ for (const [prefix, warning] of [
     await topic.publish([payment("p1", "k")]);
     const { inbox, logged } = await testInbox(t);
     const run = inbox.run(
-      pubsub({ client: topic.client, subscription: topic.name, producer: "shop" }),
+      pubsub({ client: topic.client, subscription: topic.name, identity: byAttribute }),
       () => undefined,
     );
     onTestEnd(t, async () => void (await run.stop()));
@@ -146,7 +152,7 @@ for (const [prefix, warning] of [
   });
 
 for (const [name, identity, expected] of [
-  ["the attribute id", { producer: "shop" }, /^p1 k$/],
+  ["the attribute id", { identity: byAttribute }, /^p1 k$/],
   [
     "the body",
     { identity: formats.json({ idPath: "/account", keyPath: "/amount", producer: "shop" }) },
@@ -190,7 +196,7 @@ test("the retention of a subscription and of its dead letters is asked for, and 
 
   const { inbox, logged } = await testInbox(t);
   const run = inbox.run(
-    pubsub({ client: topic.client, subscription: topic.name, producer: "shop" }),
+    pubsub({ client: topic.client, subscription: topic.name, identity: byAttribute }),
     () => undefined,
   );
   onTestEnd(t, async () => void (await run.stop()));
@@ -203,20 +209,9 @@ test("inbox run reads a subscription until it is stopped", async (t) => {
   await topic.publish([payment("p1"), payment("p2"), payment("p1")]);
   const { url, schema } = await testDatabase(t);
   const env = { ...topic.env, DATABASE_URL: url, PGOPTIONS: `-c search_path=${schema}` };
-  const args = [
-    "run",
-    handlerPath("record"),
-    "--schema",
-    schema,
-    "--json",
-    "--source",
-    `pubsub:${topic.subscription}`,
-  ];
-  const nameless = await runInbox(args, { env });
-  assert.equal(nameless.code, 2);
-  assert.match(nameless.stderr, /give --producer/);
-
-  const child = spawnInbox([...args, "--producer", "shop"], { env });
+  const format = 'formats.header({ idHeader: "id", producer: "shop" })';
+  const module = consumerModule(ownDirectory(t), "record", { schema, format });
+  const child = spawnInbox(["run", module, "--json", "--source", `pubsub:${topic.subscription}`], { env });
   onTestEnd(t, () => void child.kill("SIGKILL"));
   const result = finished(child);
   await until(async () => child.exitCode !== null || (await topic.unacknowledged()) === 0);

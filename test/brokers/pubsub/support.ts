@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { TestContext } from "node:test";
+import { formats } from "../../../src/index.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { service } from "../../support/services/service.ts";
 import { createTopic, unacknowledged, type Published, type SubscriptionSettings } from "./topic.ts";
@@ -23,6 +24,9 @@ export async function testTopic(t: TestContext, settings: SubscriptionSettings =
     unacknowledged: () => unacknowledged(facts.countUrl, topic.topic),
   };
 }
+
+/** Finds the id that `payment` sets. */
+export const byAttribute = formats.header({ idHeader: "id", producer: "shop" });
 
 /** A payment of 5 to the account `a`, with its id in the attribute `id`. */
 export const payment = (id: string, orderingKey = ""): Published => ({

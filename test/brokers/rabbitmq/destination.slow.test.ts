@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import test from "node:test";
+import { formats } from "../../../src/index.ts";
 import { isAgain, isRefused, isSent, type Answer } from "../../../src/relay/answer.ts";
 import { effectOf } from "../../../src/relay/effect.ts";
 import {
@@ -39,7 +40,7 @@ test("what is sent twice is applied once by an inbox with default options", asyn
     source: rabbitmq({
       client: clientOf(at.url),
       queue: at.queue,
-      producer: "orders",
+      identity: formats.rabbitmq({ producer: "orders" }),
       queueFacts: classic,
     }),
     ...{ copies: 2, keyed: true },

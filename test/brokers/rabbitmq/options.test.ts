@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { formats } from "../../../src/index.ts";
 import { rabbitmq } from "../../../src/rabbitmq.ts";
 
 const client = (): never => {
@@ -22,21 +23,23 @@ const wrong: readonly (readonly [object, RegExp])[] = [
     /management\.url must be .* without credentials/,
   ],
   [{ management: { url: "broker" } }, /management\.url/],
-  [{ producer: undefined, identity: "nonsense" }, /no format "nonsense"/],
-  [{ producer: "" }, /producer must name the application/],
-  [{ identity: "cloudevents" }, /Give producer to the format/],
+  [{ identity: "nonsense" }, /no format "nonsense"/],
+  [{ identity: undefined }, /identity must be the route's format/],
 ];
 
 test("wrong options fail where the source is made, naming field, rule and value", () => {
   for (const [given, message] of wrong) {
-    assert.throws(() => rabbitmq({ client, queue: "q", producer: "shop", ...given }), {
-      ...{ code: "invalid-option", message },
-    });
+    assert.throws(
+      () => rabbitmq({ client, queue: "q", identity: formats.rabbitmq({ producer: "shop" }), ...given }),
+      {
+        ...{ code: "invalid-option", message },
+      },
+    );
   }
 });
 
 test("a source can be stopped and closed that was never started", async () => {
-  const source = rabbitmq({ client, queue: "q", producer: "shop" });
+  const source = rabbitmq({ client, queue: "q", identity: formats.rabbitmq({ producer: "shop" }) });
   assert.equal(source.name, "rabbitmq:q");
   await source.stop();
   await source.close();

@@ -1,6 +1,7 @@
 import { connect, type ChannelModel, type ConfirmChannel, type Options } from "amqplib";
 import { randomUUID } from "node:crypto";
 import type { TestContext } from "node:test";
+import { formats } from "../../../src/index.ts";
 import type { FormatChoice } from "../../../src/message/formats/formats.ts";
 import { isRejected } from "../../../src/message/message.ts";
 import type { Delivery, Intake, RunFacts, Settlement } from "../../../src/inbox/source.ts";
@@ -82,7 +83,7 @@ const patienceMs = 60_000;
 export const classic = { type: "classic" } as const;
 
 /** Without `identity`, the producer is "shop". */
-type DriveOptions = Omit<RabbitmqOptions, "producer" | "identity"> & {
+type DriveOptions = Omit<RabbitmqOptions, "identity"> & {
   readonly identity?: FormatChoice;
   readonly room?: () => number;
   readonly timing?: Partial<RabbitmqTiming>;
@@ -97,7 +98,7 @@ export async function drive(
     withTuning(
       {
         queueFacts: classic,
-        ...(identity === undefined ? { producer: "shop" } : { identity }),
+        identity: identity ?? formats.rabbitmq({ producer: "shop" }),
         ...options,
       },
       timing,

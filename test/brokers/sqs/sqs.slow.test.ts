@@ -221,7 +221,7 @@ test("ids: the producer's where there is one, else the SNS MessageId, else the q
   const { Messages: messages } = sampleJson<{ Messages: { Body: string }[] }>("06-sqs-sns-envelope.json");
   const envelope = messages.map(({ Body }) => Body).find((text) => text.includes("Notification"))!;
   const { MessageId: snsId } = JSON.parse(envelope) as { MessageId: string };
-  const byDefault = await inHand(t, sqs({ ...queue, producer: "shop" }));
+  const byDefault = await inHand(t, sqs({ ...queue, identity: formats.sqs({ producer: "shop" }) }));
   await queue.send([envelope, { body: "plain", attributes: { "event-type": "Paid" } }]);
   const deliveries = await byDefault.take(2);
   const read = deliveries.map(({ received }) => received as Message);

@@ -47,6 +47,38 @@ test("a MIME message's payload is its part, decompressed, so that another compre
   assert.notDeepEqual(readOne(as4(), delivery(other)).fingerprint("b"), message.fingerprint("b"));
 });
 
+test("a content type gives the same message in any spelling, and a malformed one is rejected", () => {
+  // The first part is an envelope too, so a parser that loses `start` would find another id.
+  const other = envelope.replace("b1f5c0de", "00000000");
+  const body = Buffer.concat([
+    Buffer.from(`--b1\r\nContent-ID: <other@x>\r\n\r\n${other}\r\n`),
+    multipart(envelope, [attached]).subarray("preamble --b1 is no boundary\r\n".length),
+  ]);
+  const withType = (type: string) => ({ headers: { "content-type": type }, body });
+  const { id } = readOne(as4(), delivery(multipart(envelope, [attached])));
+  for (const type of [
+    contentType,
+    " multipart/related ;BOUNDARY=b1;start=<soap@x>;",
+    'multipart/related;\r\n\tboundary = "b1"; start = "<soap\\@x>"; start="<other@x>"',
+    'multipart/related; action="a;start=<other@x>"; name="größe €"; boundary=b1; start="<soap@x>"',
+  ])
+    assert.equal(readOne(as4(), withType(type)).id, id, type);
+  for (const type of [
+    "multipart/",
+    'multipart/"related"; boundary=b1',
+    'multipart/related; boundary=b1; start="<soap@x>',
+    'multipart/related; boundary=b1; start="<soap@x>"x',
+    'multipart/related; boundary=b1; start="<soap@x>\0"',
+    `multipart/related; boundary=b1;${" ".repeat(100_000)}start="<soap@x>"`,
+  ])
+    assert.match(refuseOne(as4(), withType(type)).rejected.text, /its content type is malformed/);
+  for (const type of ["", "xml", "/;="])
+    assert.equal(
+      readOne(as4(), { ...withType(type), body: envelope.replace(/<eb:PayloadInfo[^]*PayloadInfo>/, "") }).id,
+      id,
+    );
+});
+
 test("a file may carry the MIME headers itself, or begin with its boundary, or be encoded in base64", () => {
   const body = multipart(envelope, [attached]);
   const whole = Buffer.concat([

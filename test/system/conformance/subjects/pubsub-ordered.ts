@@ -1,3 +1,4 @@
+import { formats } from "../../../../src/index.ts";
 import { pubsub } from "../../../../src/pubsub.ts";
 import type { Source } from "../../../../src/inbox/source.ts";
 import { localPubsub } from "../../../support/pubsub-client.ts";
@@ -13,4 +14,8 @@ export const subject: Subject = {
 };
 
 export const makeSource = ({ apiEndpoint, subscription }: PubsubConfig): Source =>
-  pubsub({ client: localPubsub(apiEndpoint), subscription, producer: "shop" });
+  pubsub({
+    client: localPubsub(apiEndpoint),
+    subscription,
+    identity: formats.header({ idHeader: "id", producer: "shop" }),
+  });

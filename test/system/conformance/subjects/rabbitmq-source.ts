@@ -1,3 +1,4 @@
+import { formats } from "../../../../src/index.ts";
 import type { Source } from "../../../../src/inbox/source.ts";
 import { rabbitmq, type RabbitmqClient } from "../../../../src/rabbitmq.ts";
 
@@ -18,7 +19,7 @@ export function makeRabbitmqSource(config: RabbitmqConfig, client: RabbitmqClien
   return rabbitmq({
     client,
     queue,
-    producer: "shop",
+    identity: formats.rabbitmq({ producer: "shop" }),
     key: { header: "key" },
     queueFacts: { type, acknowledgementTimeoutMs },
   });
