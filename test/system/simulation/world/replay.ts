@@ -87,6 +87,8 @@ async function runReplay(world: World, replay: Replay): Promise<string> {
     source: (given) => product.replay.replayFile({ ...given, from }),
     policy,
     handler,
+    // The deliveries that the consumer could not read are those without an id, and the file has none of them.
+    allowDoubts: true,
     ...decider,
   };
   const counts = [await replayOnce(world, replay, options)];
