@@ -76,7 +76,7 @@ export async function openStage(
   let count = 0;
   return {
     play(one) {
-      const names = caseForVersion(one, version);
+      const names = release ? caseForVersion(one, version) : one;
       const job: Job = { id: `${template}_case_${++count}`, names, server, template, bundle };
       const child = children.reduce((one, other) => (loadOf(other) < loadOf(one) ? other : one));
       child.send(job);

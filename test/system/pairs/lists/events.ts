@@ -72,6 +72,8 @@ const partial = (how: Run["end"], send: (world: World) => Promise<void>): Event 
 
 export const events = {
   "rename-consumer": {
+    // The recipe needs `route.processInTransaction`.
+    since: "0.13.0",
     needs: ["ids"],
     end: (world) => world.operator.awaitBackground().then(() => world.fleet.deploy({ name: "store" })),
   },

@@ -114,6 +114,9 @@ export const processing =
   async (replica, delivery) =>
     answerOf(await replica.route.process({ ...messageOf(delivery), producer }));
 
+const apart = (reason: string, ...names: readonly string[]): Record<string, string> =>
+  Object.fromEntries(names.map((name) => [name, reason]));
+
 export const ways = {
   stripe: {
     producer: "stripe",
@@ -212,5 +215,24 @@ export const ways = {
     repeats: true,
     parksKeys: true,
     deliver: accepting(),
+  },
+  "in-transaction": {
+    since: "0.13.0",
+    keeps: "nothing",
+    repeats: true,
+    ownCases: ["effects,history,burst,erasure", "versions,read-write,many-schemas,pause-route"],
+    excludes: {
+      ...apart("the work cannot answer, delay or ignore", "body", "refuses", "delays", "ignores"),
+      ...apart("these options are for the route's handler", "decode-json-values", "history-apply"),
+      ...apart("the route keeps nothing of work that fails", "repair", "give-up", "dead-letters"),
+      idempotent: "there is no id to claim",
+      joined: "the work cannot use a joined client",
+      "rename-consumer": "the recipe wraps the route's handler",
+      "silent-database": "the caller's own connection has no time limit",
+    },
+    async deliver(replica, delivery) {
+      const { outcome } = await replica.inTransaction(messageOf(delivery));
+      return { status: outcome, isTaken: true, saysApplied: outcome === "applied" };
+    },
   },
 } satisfies Record<string, Way>;

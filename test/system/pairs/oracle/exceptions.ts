@@ -62,6 +62,12 @@ export const exceptions: readonly Exception[] = [
     applies: (world) => world.has("idempotency-key"),
   },
   {
+    promises: ["work on a key does not overlap"],
+    guide: "src/consumer/route.ts",
+    sentence: "It locks no key, and counts no attempt.",
+    applies: (world) => world.has("in-transaction"),
+  },
+  {
     promises: ["requests do not pile up"],
     guide: "docs/advanced/many-schemas.md",
     sentence: "The store's `connectTimeoutMs` is 30 seconds by default, instead of 5.",

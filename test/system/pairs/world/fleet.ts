@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Route } from "transactional-inbox";
+import type { JoinedResult, JsonMessageInput, Route } from "transactional-inbox";
 import type { Host } from "../lists/features.ts";
 import { Broker } from "./broker.ts";
+import { applyInOwnTransaction } from "./own-transaction.ts";
 import { consumerOf, firstRelease, type Release } from "./service.ts";
 import type { World } from "./world.ts";
 
@@ -10,6 +11,7 @@ export interface Replica {
   readonly route: Route;
   readonly broker: Broker;
   fetch(request: Request): Promise<Response>;
+  inTransaction(message: JsonMessageInput): Promise<JoinedResult<unknown>>;
   stop(): Promise<unknown>;
 }
 
@@ -81,11 +83,14 @@ export class Fleet {
       world.has("source") && name === world.release.name ? broker.source : undefined,
     );
     const consumer = declared.with({ url: world.database.line.url });
-    const route = consumer.route(world.release.route);
+    const { release } = world;
+    const route = consumer.route(release.route);
+    const inTransaction: Replica["inTransaction"] = (message) =>
+      applyInOwnTransaction(world, { consumer, release }, message);
     if (this.worker === "service") {
       const { fetch, stop, finished } = await consumer.start({ port: false, signals: false });
       finished.catch((error: unknown) => world.oracle.fail("the service keeps running", String(error)));
-      return { route, broker, fetch, stop };
+      return { route, broker, inTransaction, fetch, stop };
     }
     let isStopped = this.worker === "nothing";
     const call = async () => {
@@ -109,6 +114,6 @@ export class Fleet {
       await Promise.all([calls, ...world.inFlight]);
       await consumer.close();
     };
-    return { route, broker, fetch: route.fetch, stop };
+    return { route, broker, inTransaction, fetch: route.fetch, stop };
   }
 }

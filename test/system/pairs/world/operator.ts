@@ -1,13 +1,6 @@
 // Whoever is on call. They know only what the commands and the doctor tell them.
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  createAdmin,
-  createInbox,
-  doctor,
-  type Inbox,
-  type Consumer,
-  type Finding,
-} from "transactional-inbox";
+import { createAdmin, doctor, type Consumer, type Finding, type Route } from "transactional-inbox";
 import { isOfTheStage } from "../oracle/exceptions.ts";
 import { moduleFor, runCommand, type Ended } from "./commands.ts";
 import type { Correction } from "./corrections.ts";
@@ -36,7 +29,7 @@ export class Operator {
   readonly #followed = new Set<string>();
   /** By the names of the consumer and the route, because a module from before a rename would mislead. */
   readonly #consumers = new Map<string, Consumer>();
-  #former: Promise<Inbox> | undefined;
+  #former: Consumer | undefined;
 
   constructor(world: World) {
     this.#world = world;
@@ -44,6 +37,7 @@ export class Operator {
 
   async close(): Promise<void> {
     for (const consumer of this.#consumers.values()) await consumer.close();
+    await this.#former?.close();
   }
 
   get consumer(): Consumer {
@@ -58,11 +52,11 @@ export class Operator {
     return this.consumer.store(this.#world.has("many-schemas") ? schema : undefined);
   }
 
-  /** A lower-level inbox with the consumer's name from before its rename. */
-  formerInbox(): Promise<Inbox> {
-    return (this.#former ??= this.#store(this.#world.schemas.at(-1)!).then((store) =>
-      createInbox({ store, consumer: firstRelease.name }),
-    ));
+  /** The route through which a renamed consumer stores its ids under the former name. */
+  get formerRoute(): Route {
+    const world = this.#world;
+    this.#former ??= consumerOf(world, firstRelease.name).with({ url: world.database.url });
+    return this.#former.route("renamed");
   }
 
   async admin(schema: string): Promise<Admin> {

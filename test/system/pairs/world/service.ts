@@ -39,7 +39,7 @@ export interface Release {
 
 export const firstRelease: Release = { name: "shop", route: "orders", isBroken: false, takesRefunds: false };
 
-type Context = RouteContext<undefined, { mail: unknown }>;
+export type Context = RouteContext<undefined, { mail: unknown }>;
 
 const define = defineConsumer as (definition: ConsumerDefinition) => Consumer;
 
@@ -58,7 +58,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
     if (world.hasTroubles && !world.has("effects"))
       await world.services.call(letterIn(message), () => pool?.query?.("select 1"));
     // The recipe of docs/operations/adopting.md.
-    const old = isRenamed ? await world.operator.formerInbox() : undefined;
+    const old = isRenamed ? world.operator.formerRoute : undefined;
     const claim = await old?.processInTransaction(context.tx, message, () => undefined);
     if (claim?.outcome === "stored") return retryIn(1_000);
     return claim && claim.outcome !== "applied"
@@ -91,7 +91,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
       warn: write,
       error: write,
     },
-    routes: { [release.route]: route },
+    routes: { [release.route]: route, ...(name !== release.name && !isRenamed && { renamed: { handler } }) },
     destinations: {
       ...(world.has("effects") && {
         [destination]: {
@@ -108,7 +108,8 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
   });
 }
 
-async function handle(
+/** Books a letter and requests its effect, or fails as the letter and the release say. */
+export async function handle(
   world: World,
   release: Release & Pick<Run, "client">,
   message: Message,

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import pg from "pg";
-import { createOutbox, postgres, type EffectInput } from "transactional-inbox";
+import { again, defineConsumer, type EffectInput } from "transactional-inbox";
 import { destination } from "./service.ts";
 import type { World } from "./world.ts";
 
@@ -10,7 +10,9 @@ export async function requestElsewhere(world: World, effects: readonly EffectInp
   const payloadKeys = world.features.map(({ consumer }) => consumer?.payloadKeys).find(Boolean);
   const options = "-c default_transaction_read_only=off";
   const pool = new pg.Pool({ connectionString: world.database.url, options }).on("error", () => undefined);
-  const outbox = createOutbox({ store: postgres(pool, { schema, payloadKeys }), producer: "reminders" });
+  const unsent = () => again("This program does not send.");
+  const destinations = Object.fromEntries(effects.map((effect) => [effect.destination, unsent]));
+  const { outbox } = defineConsumer({ name: "reminders", pool, schema, payloadKeys, destinations });
   const tx = (await pool.connect()).on("error", () => undefined);
   try {
     await tx.query("begin");
