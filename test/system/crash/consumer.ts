@@ -1,10 +1,10 @@
 // A consumer process that dies where its plan says.
 import pg from "pg";
 import { brokerSource } from "../../../examples/demo/broker-source.ts";
-import { batch, PermanentError, receiveMessage, sql } from "../../../src/index.ts";
-import type { BatchHandler, BuiltStatement, HandlerTx, Message, MessageHandler } from "../../../src/index.ts";
+import { PermanentError, receiveMessage, sql } from "../../../src/index.ts";
+import type { BatchHandler, BuiltStatement, Message, MessageHandler } from "../../../src/index.ts";
 import { subscribe } from "../../../src/observe/events.ts";
-import { startEitherForm } from "../../support/start-either-form.ts";
+import { startDeclared } from "../../support/start-declared.ts";
 import { killServer, watchPoints } from "./watch-points.ts";
 import { transactionsOf, type Body, type Form, type Plan, type Point, type Told } from "./plan.ts";
 
@@ -74,22 +74,24 @@ const forms: Record<Form, MessageHandler | BatchHandler> = {
     failIfAsked(bodyOf(message));
     return [record(message), add(message)];
   },
-  batch: batch(async (messages: readonly Message[], { tx }: { tx: HandlerTx }) => {
-    await tx.query("insert into applied (message_id) select unnest($1::text[])", [
-      messages.map(({ id }) => id),
-    ]);
-    for (const message of messages) inHandler(message);
-    for (const message of messages) failIfAsked(bodyOf(message));
-    const amount = messages.reduce((sum, message) => sum + bodyOf(message).amount, 0);
-    await tx.query("update account set balance = balance + $1 where id = 1", [amount]);
-  }),
+  batch: {
+    async handleBatch(messages, { tx }) {
+      await tx.query("insert into applied (message_id) select unnest($1::text[])", [
+        messages.map(({ id }) => id),
+      ]);
+      for (const message of messages) inHandler(message);
+      for (const message of messages) failIfAsked(bodyOf(message));
+      const amount = messages.reduce((sum, message) => sum + bodyOf(message).amount, 0);
+      await tx.query("update account set balance = balance + $1 where id = 1", [amount]);
+    },
+  },
 };
 
 const source = brokerSource((body) => {
   const { id, key } = JSON.parse(body) as Body;
   return receiveMessage({ producer: "payments", id, key, payload: body });
 });
-const started = await startEitherForm(plan.calls, {
+const started = await startDeclared({
   pool,
   schema: plan.schema,
   name: "accounting",

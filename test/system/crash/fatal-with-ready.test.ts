@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { test } from "node:test";
 import pg from "pg";
-import { createInbox, postgres } from "../../../src/index.ts";
+import { defineConsumer } from "../../../src/index.ts";
 
 const message = (type: string, body: Buffer): Buffer => {
   const length = Buffer.alloc(4);
@@ -28,12 +28,15 @@ test("survives a server that ends in the very moment it has let a connection in"
   const { port } = server.address() as AddressInfo;
   const pool = new pg.Pool({ host: "127.0.0.1", port, user: "somebody", max: 2 });
   t.after(() => pool.end());
-  const inbox = createInbox({ store: postgres(pool), consumer: "accounting" });
+  const consumer = defineConsumer({
+    name: "accounting",
+    pool,
+    routes: { payments: { handler: () => undefined } },
+  });
   for (let i = 0; i < 3; i++) {
-    const processed = await inbox.process(
-      { producer: "payments", id: `m${i}`, payload: "1" },
-      () => undefined,
-    );
+    const processed = await consumer
+      .route("payments")
+      .process({ producer: "payments", id: `m${i}`, payload: "1" });
     assert.equal(processed.outcome, "failed");
     assert.equal(processed.settle, "retry");
   }

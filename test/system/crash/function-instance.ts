@@ -2,50 +2,50 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import pg from "pg";
-import { httpReceiver, toNodeListener } from "../../../src/http.ts";
-import { createInbox, PermanentError, postgres, runDue } from "../../../src/index.ts";
-import { createRelay } from "../../../src/relay.ts";
+import { toNodeListener } from "../../../src/http.ts";
+import { defineConsumer, PermanentError, sent } from "../../../src/index.ts";
 
 const [url = "", schema = "", secret = ""] = process.argv.slice(2);
 const pool = new pg.Pool({ connectionString: url, options: `-c search_path=${schema}`, max: 5 });
-const store = postgres(pool, { schema });
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
-const workerLeaseMs = 1_000;
 const received = new WeakSet<Request>();
 
-const stripe = httpReceiver({
-  inbox: createInbox({ store, consumer: "billing", logger, retry: { delayMs: 50, maxDelayMs: 200 } }),
-  identity: "stripe",
-  verify: { scheme: "stripe", secret },
-  async handler(message, { tx, outbox, request }) {
-    const { n } = message.json() as { n: number };
-    const isStored = !received.has(request);
-    // It goes to quarantine, so only a scheduled call can apply it.
-    if (!isStored && n % 2 === 0) throw new PermanentError("This payment needs an operator.");
-    await tx.query("insert into applied (message_id) values ($1)", [message.id]);
-    await tx.query("update account set balance = balance + $1 where id = $2", [n, n % 20]);
-    outbox.send({ destination: "mail", json: message.id });
-    process.send!(isStored ? "applying in a call" : "applying in a request");
-  },
-});
-
-const relay = createRelay({
-  store,
+const billing = defineConsumer({
+  name: "billing",
+  pool,
+  schema,
   logger,
-  workerLeaseMs,
+  retry: { delayMs: 50, maxDelayMs: 200 },
+  workerLeaseMs: 1_000,
+  routes: {
+    stripe: {
+      format: "stripe",
+      webhook: { verify: { scheme: "stripe", secret } },
+      async handler(message, { tx, outbox, request }) {
+        const { n } = message.json() as { n: number };
+        const isStored = !received.has(request!);
+        // It goes to quarantine, so only a scheduled call can apply it.
+        if (!isStored && n % 2 === 0) throw new PermanentError("This payment needs an operator.");
+        await tx.query("insert into applied (message_id) values ($1)", [message.id]);
+        await tx.query("update account set balance = balance + $1 where id = $2", [n, n % 20]);
+        outbox.send({ destination: "mail", json: message.id });
+        process.send!(isStored ? "applying in a call" : "applying in a request");
+      },
+    },
+  },
   destinations: {
     async mail(effect) {
       await pool.query("insert into mail values ($1, $2)", [effect.json(), effect.digest]);
       process.send!("sending");
+      return sent();
     },
   },
 });
 
 async function answer(request: Request): Promise<Response> {
   received.add(request);
-  if (request.method === "POST") return stripe(request);
-  const workers = [(options: object) => stripe.work({ ...options, workerLeaseMs })];
-  return runDue({ workers, relays: [relay], timeLimitMs: 10_000, everyMs: 1_000 }).then(
+  if (request.method === "POST") return billing.route("stripe").fetch(request);
+  return billing.runDue({ timeLimitMs: 10_000, everyMs: 1_000 }).then(
     (report) => Response.json(report),
     () => new Response(null, { status: 500 }),
   );

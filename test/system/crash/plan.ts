@@ -1,6 +1,5 @@
 import type { RunOptions } from "../../../src/inbox/run/run.ts";
 import type { InboxOptions } from "../../../src/inbox/options.ts";
-import type { Calls } from "../../support/start-either-form.ts";
 
 /** Where a process can be made to die, in the order a message passes them. */
 export const points = [
@@ -36,7 +35,7 @@ export const forms = ["tx", "statements", "batch"] as const;
 
 export type Form = (typeof forms)[number];
 
-/** Returned statements share a transaction also in a declared route, where each message would have its own. */
+/** Returned statements share a transaction. By default, each message would have its own. */
 export const transactionsOf = (form: Form): Pick<InboxOptions, "transactions"> =>
   form === "statements" ? { transactions: "auto" } : {};
 
@@ -51,7 +50,6 @@ export interface Plan {
   readonly url: string;
   readonly schema: string;
   readonly form: Form;
-  readonly calls: Calls;
   /** Default `inline`. `work`: without the broker. */
   readonly mode?: "inline" | "store-first" | "work" | undefined;
   /** Dies when it first comes here. */

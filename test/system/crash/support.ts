@@ -10,7 +10,6 @@ import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { inTime, until } from "../../support/wait.ts";
 import { pendingView } from "../../support/pending-view.ts";
 import { installInbox, testPool, testSchema, testUrl } from "../../support/postgres.ts";
-import { callsInTurn } from "../../support/start-either-form.ts";
 import type { Body, Plan, Told } from "./plan.ts";
 
 export interface Consumer {
@@ -42,17 +41,12 @@ export interface CrashTest {
 }
 
 let program: Promise<string> | undefined;
-let tests = 0;
 
-/**
- * Tables on the shared server or on one of the test's own, a broker, and consumer processes that end with the test. Those are declared
- * consumers, except in every third test of a file.
- */
+/** Tables on the shared server or on one of the test's own, a broker, and consumer processes that end with the test. */
 export async function crashTest(
   t: Scope,
   options: { readonly server?: TestServer; readonly prefetch?: number } = {},
 ): Promise<CrashTest> {
-  const calls = callsInTurn(tests++);
   const path = await (program ??= bundle(join(import.meta.dirname, "consumer.ts")));
   const { server } = options;
   const url = server?.url ?? (await testUrl());
@@ -92,7 +86,7 @@ export async function crashTest(
         how,
       ),
     start(plan = {}) {
-      const whole: Plan = { url, schema, form: "tx", calls, ...plan };
+      const whole: Plan = { url, schema, form: "tx", ...plan };
       const child = fork(path, [JSON.stringify(whole)], {
         execArgv: [],
         stdio: ["ignore", "inherit", "pipe", "ipc"],
@@ -147,7 +141,7 @@ async function sessionsOf(pool: pg.Pool, application: string): Promise<unknown> 
 function consumerOf(
   t: Scope,
   child: ChildProcess,
-  { form, calls, mode, die }: Plan,
+  { form, mode, die }: Plan,
   state: Seen,
 ): { readonly consumer: Consumer; readonly seen: Seen } {
   let said = "";
@@ -172,7 +166,7 @@ function consumerOf(
     await exited;
   });
   const seen: Seen = () => ({
-    ...{ pid: child.pid, form, calls, mode, die, ended: child.signalCode ?? child.exitCode },
+    ...{ pid: child.pid, form, mode, die, ended: child.signalCode ?? child.exitCode },
     ...{ connected: child.connected, outcomes: outcomes.length, last: outcomes.slice(-3), said },
   });
   const consumer: Consumer = {

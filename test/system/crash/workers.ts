@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { createInbox, postgres } from "../../../src/index.ts";
+import { defineConsumer } from "../../../src/index.ts";
 import type { Body, Plan } from "./plan.ts";
 import type { CrashTest } from "./support.ts";
 
@@ -11,11 +11,13 @@ export async function accept(
   { pool, schema }: CrashTest,
   bodies: readonly (Body & { id: string })[],
 ): Promise<void> {
-  const inbox = createInbox({ store: postgres(pool, { schema }), consumer: "accounting" });
-  const answers = await inbox.accept(
-    bodies.map((body) => ({ ...body, producer: "payments", payload: JSON.stringify(body) })),
-  );
-  for (const { outcome } of answers) assert.equal(outcome, "stored");
+  // The names are those of the route in `startDeclared`.
+  const main = { handler: () => assert.fail("This process only stores."), formerNames: [""] };
+  await using consumer = defineConsumer({ name: "accounting", pool, schema, routes: { main } });
+  for (const body of bodies) {
+    const message = { ...body, producer: "payments", payload: JSON.stringify(body) };
+    assert.equal((await consumer.route("main").accept(message)).outcome, "stored");
+  }
 }
 
 /** The plan of a process that works without a broker. */

@@ -4,14 +4,15 @@ import { existsSync } from "node:fs";
 import test from "node:test";
 import { promisify } from "node:util";
 import type pg from "pg";
-import { createAdmin, createInbox, migrate, postgres, quarantine } from "../../../src/index.ts";
-import { createRelay, sent, type Effect } from "../../../src/relay.ts";
+import { createAdmin, defineConsumer, migrate, postgres, quarantine } from "../../../src/index.ts";
+import { sent, type Effect } from "../../../src/relay.ts";
 import { openQueue } from "../../brokers/queues.ts";
 import { recordEffect } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { ownServer, testPool } from "../../support/postgres.ts";
 import { requireOrSkip } from "../../support/require-or-skip.ts";
+import { TestRoute } from "../../support/route.ts";
 import { startTestServer } from "../../support/server.ts";
 import { until } from "../../support/wait.ts";
 import * as rabbitmq from "../conformance/subjects/rabbitmq-amqplib.ts";
@@ -37,7 +38,7 @@ test("after a move with pg_dump as in docs/operations/upgrading.md, copies are d
   await migrate(old);
   await old.query("create table applied (message_id text not null)");
   const { logger } = keepLog();
-  const inboxOn = (pool: pg.Pool) => createInbox({ store: postgres(pool), consumer: "accounting", logger });
+  const inboxOn = (pool: pg.Pool) => new TestRoute({ store: postgres(pool), consumer: "accounting", logger });
   const message = (id: string) => ({ producer: "shop", id, key: id, payload: "{}" });
 
   await queue.publish(["1"]);
@@ -69,9 +70,8 @@ test("after a move with pg_dump as in docs/operations/upgrading.md, copies are d
 
   const mails: (string | null)[] = [];
   const mail = (effect: Effect) => (mails.push(effect.text()), sent());
-  const relay = createRelay({ store, logger, destinations: { mail } });
-  onTestEnd(t, () => relay.stop());
-  await relay.start();
+  await using sender = defineConsumer({ name: "mailer", pool: moved, logger, destinations: { mail } });
+  await sender.start({ port: false, signals: false });
   await until(() => mails.length > 0);
   assert.deepEqual(mails, ["hello"]);
 });

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createInbox, migrate, postgres, quarantine } from "../../../src/index.ts";
+import { migrate, postgres, quarantine } from "../../../src/index.ts";
 import { LogNotes } from "../../../src/store/logs/settled-records.ts";
 import { reportUse } from "../../../src/store/retention/report-use.ts";
 import { rotateLedger } from "../../../src/store/retention/rotate-ledger.ts";
 import { message } from "../../inbox/support.ts";
 import { keepLog } from "../../support/log.ts";
 import { ownServer, testPool } from "../../support/postgres.ts";
+import { TestRoute } from "../../support/route.ts";
 import { until } from "../../support/wait.ts";
 
 test("after a move by logical replication, rotated ids are known and waiting messages keep their order", async (t) => {
@@ -17,7 +18,7 @@ test("after a move by logical replication, rotated ids are known and waiting mes
   const [old, moved] = [await testPool(t, { url: from.url }), await testPool(t, { url: to.url })];
   await Promise.all([migrate(old), migrate(moved)]);
   const { logger } = keepLog();
-  const before = createInbox({ store: postgres(old), consumer: "accounting", logger });
+  const before = new TestRoute({ store: postgres(old), consumer: "accounting", logger });
   await before.process(message("applied"), () => []);
   await rotateLedger(postgres(old), { windowMs: 1, skewMs: 0, lockTimeoutMs: 60_000 });
   await before.process(message("bad"), () => quarantine("no"));
@@ -33,7 +34,7 @@ test("after a move by logical replication, rotated ids are known and waiting mes
   );
   await moved.query("alter subscription move disable");
 
-  const after = createInbox({ store: postgres(moved), consumer: "accounting", logger });
+  const after = new TestRoute({ store: postgres(moved), consumer: "accounting", logger });
   assert.equal((await after.process(message("applied"), () => [])).outcome, "duplicate");
   await after.accept(message("second", { key: "k" }));
   assert.equal((await after.process(message("worse"), () => quarantine("no"))).outcome, "rejected");

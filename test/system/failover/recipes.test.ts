@@ -5,7 +5,7 @@ import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import type pg from "pg";
 import { doctor } from "../../../src/doctor/doctor.ts";
-import { createInbox, migrate, postgres, type Run } from "../../../src/index.ts";
+import { migrate, postgres, type Run } from "../../../src/index.ts";
 import { openQueue } from "../../brokers/queues.ts";
 import { runHere } from "../../cli/in-process.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";
@@ -13,6 +13,7 @@ import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { ownServer, testPool } from "../../support/postgres.ts";
 import { startReplicas } from "../../support/replicas.ts";
+import { TestRoute } from "../../support/route.ts";
 import { until } from "../../support/wait.ts";
 import * as rabbitmq from "../conformance/subjects/rabbitmq-amqplib.ts";
 
@@ -87,7 +88,7 @@ test("after a move by the steps of docs/operations/upgrading.md, RabbitMQ's copi
     await pool.query("create table applied (message_id text not null)");
   }
   const runOn = async (pool: pg.Pool): Promise<Run> => {
-    const inbox = createInbox({ store: postgres(pool), consumer: "accounting", logger: keepLog().logger });
+    const inbox = new TestRoute({ store: postgres(pool), consumer: "accounting", logger: keepLog().logger });
     return stopAtEnd(t, inbox.run(await queue.source(), recordEffect));
   };
   const before = await runOn(old);

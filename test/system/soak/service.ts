@@ -2,10 +2,10 @@
 import { jetstream } from "@nats-io/jetstream";
 import { connect, headers } from "@nats-io/transport-node";
 import pg from "pg";
-import { createInbox, defineConsumer, PermanentError, postgres } from "../../../src/index.ts";
-import type { Consumer, MessageHandler, Source } from "../../../src/index.ts";
+import { defineConsumer, formats, PermanentError } from "../../../src/index.ts";
+import type { Consumer, MessageHandler, RouteDefinition } from "../../../src/index.ts";
 import { nats } from "../../../src/nats.ts";
-import { createRelay, natsDestination } from "../../../src/relay.ts";
+import { natsDestination } from "../../../src/relay.ts";
 import { tuning } from "../../../src/util/tuning.ts";
 import type { Payment } from "./books.ts";
 
@@ -20,7 +20,6 @@ const connection = await connect({
   reconnectTimeWait: 100,
 });
 const client = jetstream(connection);
-const store = postgres(pool);
 // The broker can then deliver the messages of a killed process again after two seconds.
 const options = { retention: "1h", ...({ [tuning]: { extendEveryMs: 500 } } as object) };
 const retry = { delayMs: 100 };
@@ -49,46 +48,35 @@ async function serve(consumer: Pick<Consumer, "start">): Promise<void> {
   await finished;
 }
 
-const payments = (): Source =>
-  nats({ jetstream: client, stream: "payments", consumer: "accounting", producer: "shop", key: "subject" });
-const receipts = () => natsDestination({ jetstream: client, headers, subject: "receipts" });
-
-/** Each form has the other's stored messages too, because the route also has the name of its source. */
-const routeOf = (source: () => Source, handler: MessageHandler) => ({
-  format: source().format,
-  source: ({ identity }: { readonly identity: Source["format"] }): Source => ({
-    ...source(),
-    format: identity,
-  }),
-  formerNames: [source().name],
-  handler,
+const payments: RouteDefinition<unknown, undefined, { receipts: unknown }> = {
+  format: formats.nats({ producer: "shop" }),
+  source: (route) =>
+    nats({ ...route, jetstream: client, stream: "payments", consumer: "accounting", key: "subject" }),
+  handler: pay,
   maxInHand,
-});
+};
+const destinations = {
+  receipts: { via: () => natsDestination({ jetstream: client, headers, subject: "receipts" }) },
+};
+const accounting = { ...options, name: "accounting", pool, retry, workerLeaseMs, destinations };
 
-if (roles.includes("declared")) {
-  const routes = { payments: routeOf(payments, pay) };
-  const destinations = { receipts: { via: receipts } };
-  const definition = { ...options, name: "accounting", pool, retry, workerLeaseMs, routes, destinations };
-  void keepRunning(() => serve(defineConsumer(definition)));
-}
+if (roles.includes("accounting"))
+  void keepRunning(() => serve(defineConsumer({ ...accounting, routes: { payments } })));
 if (roles.includes("consume")) {
-  const inbox = createInbox({ ...options, store, consumer: "accounting", retry });
-  void keepRunning(() => inbox.run(payments(), pay, { workerLeaseMs, maxInHand }).finished);
+  const route = defineConsumer({ ...accounting, routes: { payments } }).route("payments");
+  void keepRunning(async () => (await route.run(payments.source!)).finished);
 }
-if (roles.includes("relay")) {
-  const relay = createRelay({ store, destinations: { receipts: receipts() }, workerLeaseMs });
-  void keepRunning(async () => {
-    await relay.start();
-    await new Promise(() => undefined);
-  });
-}
+if (roles.includes("relay")) void keepRunning(() => serve(defineConsumer(accounting)));
 if (roles.includes("archive")) {
-  const source = (): Source =>
-    nats({ jetstream: client, stream: "receipts", consumer: "archive", producer: "accounting" });
-  const keep: MessageHandler = async (message, { tx }) => {
-    await tx.query("insert into receipt (n) values ($1)", [message.text()]);
+  const receipts: RouteDefinition = {
+    format: formats.nats({ producer: "accounting" }),
+    source: (route) => nats({ ...route, jetstream: client, stream: "receipts", consumer: "archive" }),
+    async handler(message, { tx }) {
+      await tx.query("insert into receipt (n) values ($1)", [message.text()]);
+    },
+    maxInHand,
   };
-  const routes = { receipts: routeOf(source, keep) };
+  const routes = { receipts };
   void keepRunning(() => serve(defineConsumer({ ...options, name: "archive", pool, workerLeaseMs, routes })));
 }
 process.on("disconnect", () => process.exit());

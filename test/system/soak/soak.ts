@@ -32,8 +32,8 @@ export interface SoakReport extends Disturbances {
   readonly wrong: readonly string[];
 }
 
-/** `declared` and `archive` use `defineConsumer`. `consume` and `relay` do the work of `declared` with the lower-level calls. */
-const roles = ["declared", "consume", "relay", "archive"];
+/** `accounting` applies the payments, and sends their receipts. `consume` and `relay` each do one half of that. `archive` keeps the receipts. */
+const roles = ["accounting", "consume", "relay", "archive"];
 const settleTimeoutMs = 5 * 60_000;
 const samplesInRun = 120;
 const leastSampleMs = 5_000;
