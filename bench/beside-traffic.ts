@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type pg from "pg";
 import { bundle } from "../scripts/bundle.ts";
-import { createInbox, migrate, postgres, sql } from "../src/index.ts";
+import { defineConsumer, migrate, sql, type Message } from "../src/index.ts";
 import { runInbox } from "../test/cli/run-inbox.ts";
 import { admin, benchPool, benchServer, freshSchema } from "./setup.ts";
 
@@ -44,14 +44,26 @@ async function measure(url: string, command: BulkCommand, rows: number): Promise
   const { schema, drop } = await freshSchema(url, callers);
   const pool = benchPool(url, schema, callers + 2, true);
   const { payload } = command.traffic;
-  const live = createInbox({ store: postgres(pool, { schema }), consumer: "shop" });
-  const message = () => ({ producer: "web", id: randomUUID(), payload });
+  // Each caller has its own account, which the message's type names.
+  const handler = ({ type }: Message) =>
+    sql`update account set balance = balance + 1 where id = ${Number(type)}`;
+  const live = defineConsumer({
+    name: "shop",
+    pool,
+    schema,
+    routes: { web: { handler, transactions: "auto" } },
+  }).route("web");
+  const message = (account: number) => ({
+    producer: "web",
+    id: randomUUID(),
+    type: String(account),
+    payload,
+  });
   async function rateDuring(work: Promise<unknown>): Promise<number> {
     const started = performance.now();
     let [applied, isOver] = [0, false];
     async function call(_: unknown, i: number): Promise<void> {
-      const handler = () => sql`update account set balance = balance + 1 where id = ${i + 1}`;
-      while (!isOver) if ((await live.process(message(), handler)).outcome === "applied") applied++;
+      while (!isOver) if ((await live.process(message(i + 1))).outcome === "applied") applied++;
     }
     await Promise.all([work.finally(() => (isOver = true)), ...Array.from({ length: callers }, call)]);
     return (1_000 * applied) / (performance.now() - started);

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { createInbox, migrate, postgres } from "../src/index.ts";
+import { defineConsumer, migrate } from "../src/index.ts";
 import { admin, benchPool, benchServer, freshSchema } from "./setup.ts";
 
 interface Bytes {
@@ -28,13 +28,13 @@ async function bytesPerMessage(url: string, messages: number): Promise<Bytes> {
   ]);
   const pool = benchPool(url, schema, 6, true);
   await migrate(pool, { schema });
-  const inbox = createInbox({ store: postgres(pool, { schema }), consumer: "accounting" });
+  const routes = { payments: { handler: () => [], transactions: "auto" } } as const;
+  const route = defineConsumer({ name: "accounting", pool, schema, routes }).route("payments");
   for (let done = 0; done < messages;) {
     const ids = Array.from({ length: Math.min(5_000, messages - done) }, () => randomUUID());
     done += ids.length;
-    const outcomes = await inbox.processBatch(
+    const outcomes = await route.processBatch(
       ids.map((id) => ({ producer: "payments", id, payload: id, key: id })),
-      () => [],
     );
     if (outcomes.some(({ outcome }) => outcome !== "applied")) throw new Error("a message was not applied");
     await pool.query(

@@ -15,10 +15,6 @@ const programs: Readonly<Record<string, string>> = {
     export default new PgBoss({ connectionString: "postgres://127.0.0.1/unused" });`,
   "pg alone": `import pg from "pg";
     export default ${pool};`,
-  createInbox: `import pg from "pg";
-    import { createInbox, postgres } from "transactional-inbox";
-    const inbox = createInbox({ store: postgres(${pool}), consumer: "billing" });
-    export default (message) => inbox.process(message, ${handler});`,
   // A consumer makes its parts when it opens, so that is measured too.
   defineConsumer: `import pg from "pg";
     import { defineConsumer } from "transactional-inbox";

@@ -1,6 +1,6 @@
 // A consumer process that works until it is killed.
 import { confluent, kafka, type ConfluentModule } from "../../src/kafka.ts";
-import { createInbox, formats, postgres, sql } from "../../src/index.ts";
+import { defineConsumer, formats, sql } from "../../src/index.ts";
 import { loadConfluent } from "../../test/support/services/confluent.ts";
 import { benchPool } from "../setup.ts";
 
@@ -13,14 +13,19 @@ export interface Job {
 }
 
 const { databaseUrl, schema, topic, config } = JSON.parse(process.argv[2] ?? "") as Job;
-const store = postgres(benchPool(databaseUrl, schema, 10, true), { schema });
-const source = kafka({
-  client: confluent(loadConfluent() as ConfluentModule, config),
-  topics: [topic],
-  groupId: topic,
-  identity: formats.header({ idHeader: "id", producer: "payments" }),
-});
-await createInbox({ store, consumer: "accounting", lanes: 8 }).run(
-  source,
-  ({ key }) => sql`update account set balance = balance + ${1} where id = ${Number(key)}`,
-).finished;
+const client = confluent(loadConfluent() as ConfluentModule, config);
+const service = await defineConsumer({
+  name: "accounting",
+  pool: benchPool(databaseUrl, schema, 10, true),
+  schema,
+  lanes: 8,
+  routes: {
+    payments: {
+      source: (route) => kafka({ ...route, client, topics: [topic], groupId: topic }),
+      format: formats.header({ idHeader: "id", producer: "payments" }),
+      transactions: "auto",
+      handler: ({ key }) => sql`update account set balance = balance + ${1} where id = ${Number(key)}`,
+    },
+  },
+}).start({ port: false });
+await service.finished;

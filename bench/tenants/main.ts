@@ -1,15 +1,14 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  createInbox,
   createMessage,
-  postgres,
+  defineConsumer,
+  sent as wasSent,
   sql,
   type Intake,
   type MessageHandler,
   type Source,
 } from "../../src/index.ts";
-import { createRelay } from "../../src/relay.ts";
 import { progress } from "../progress.ts";
 import { benchServer } from "../setup.ts";
 import { tenantOf, tenantsDatabase } from "./database.ts";
@@ -43,11 +42,22 @@ async function measure(url: string, tenants: number): Promise<object> {
   const warn = (text: string): void => void warnings.push(text);
   const logger = { debug: () => undefined, info: () => undefined, warn, error: warn };
   const schemas = tenants === 100 ? "tenant_00*" : "tenant_0*";
-  const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}`, schemas });
   const { source, sendToEach, acknowledged } = queue(tenants);
-  const run = createInbox({ store, consumer: "accounting", logger }).run(source, pay);
   let sent = 0;
-  const relay = createRelay({ store, logger, destinations: { mail: () => void sent++ } });
+  const sender = {
+    name: "accounting",
+    pool,
+    schema: ({ tenant }: { readonly tenant: string }) => `tenant_${tenant}`,
+    schemas,
+    logger,
+    destinations: { mail: () => (sent++, wasSent()) },
+  };
+  // The route and the relay start apart, so that the cost of each can be seen.
+  const consumer = defineConsumer({
+    ...sender,
+    routes: { payments: { handler: pay, transactions: "auto" } },
+  });
+  const run = await consumer.route("payments").run(() => source);
 
   /** The count includes the scan that goes on meanwhile, so it is higher on a slow machine. */
   async function oneForEach(type: string): Promise<object> {
@@ -73,7 +83,7 @@ async function measure(url: string, tenants: number): Promise<object> {
   const firstMessage = await oneForEach("first");
   const idleInbox = await idle();
   const laterMessage = await oneForEach("later");
-  await relay.start();
+  const relay = await defineConsumer(sender).start({ port: false, signals: false });
   const idleWithRelay = await idle();
   const messageAndEffect = await oneForEach("with-effect");
   const { outcomes } = await run.stop();
