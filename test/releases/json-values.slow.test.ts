@@ -5,8 +5,9 @@ import * as current from "../../src/index.ts";
 import { shop } from "../consumer/support.ts";
 import { until } from "../support/wait.ts";
 import { importReleased } from "./build-release.ts";
+import { lastRelease } from "./releases.ts";
 
-const released = (await importReleased("c6d1c702", ["src/index.ts"])) as typeof current;
+const released = (await importReleased(lastRelease, ["src/index.ts"])) as typeof current;
 
 const encodings: Record<string, (text: string) => string> = {
   "plain values": String,
@@ -48,7 +49,7 @@ async function stage(t: TestContext, encode: (text: string) => string) {
 }
 
 for (const [shape, encode] of Object.entries(encodings)) {
-  test(`with ${shape}, 0.8.0 and this release recognize each other's events`, async (t) => {
+  test(`with ${shape}, the last release and this one recognize each other's events`, async (t) => {
     const { open, admin } = await stage(t, encode);
     let runs = 0;
     const handler = () => (runs++, []);
@@ -65,7 +66,7 @@ for (const [shape, encode] of Object.entries(encodings)) {
     assert.deepEqual([runs, await admin.countQuarantine()], [8, 0]);
   });
 
-  test(`with ${shape}, a decoding route waits for a key that 0.8.0 holds`, async (t) => {
+  test(`with ${shape}, a decoding route waits for a key that the last release holds`, async (t) => {
     const { open, pool } = await stage(t, encode);
     const steps: string[] = [];
     const newer = open(current, {
@@ -144,7 +145,7 @@ for (const [shape, encode] of Object.entries(encodings)) {
   });
 }
 
-test("a program that handles the encoded type itself runs once, as in 0.8.0", async (t) => {
+test("a program that handles the encoded type itself runs once, as in the last release", async (t) => {
   const { open } = await stage(t, JSON.stringify);
   let runs = 0;
   const paid = () => (runs++, []);

@@ -29,7 +29,7 @@ export const rollingReleases = [
   { commit: "c9d4734a", version: "0.9.0", schemaVersion: 40, afterDump: "2027-01-02T20:33:39Z" },
   { commit: "a60baeff", version: "0.10.0", schemaVersion: 44, afterDump: "2027-01-04T03:23:18Z" },
   { commit: "d66cb5af", version: "0.11.0", schemaVersion: 46, afterDump: "2027-01-04T21:48:36Z" },
-  { commit: "ff572b0c", version: "0.12.0", schemaVersion: 51, afterDump: "" },
+  { commit: "ff572b0c", version: "0.12.0", schemaVersion: 51, afterDump: "2027-01-05T22:28:14Z" },
 ] as const satisfies readonly ReleaseRow[];
 
 /** All releases, oldest first. */

@@ -1,12 +1,16 @@
 import {
   createAdmin,
-  createInbox,
-  createOutbox,
+  defineConsumer,
   postgres,
+  sent,
+  type Consumer,
+  type ConsumerDefinition,
   type HandlerContext,
   type Message,
+  type PayloadKeys,
+  type Route,
 } from "../../src/index.ts";
-import { createRelay, type Effect } from "../../src/relay.ts";
+import type { Effect } from "../../src/relay.ts";
 import type { TestDatabase } from "../support/postgres.ts";
 import { until } from "../support/wait.ts";
 
@@ -19,19 +23,52 @@ export const payment = (id: string, more: object = {}) => ({ producer: "shop", i
 const testKey = { id: "test", key: Buffer.alloc(32, 7) };
 export const payloadKeys = { current: () => testKey, byId: () => testKey };
 
+export type RouteParts = Partial<ConsumerDefinition["routes"][string]>;
+export type Options = Partial<ConsumerDefinition>;
+export type Destinations = NonNullable<ConsumerDefinition["destinations"]>;
+
+const define = defineConsumer as (definition: ConsumerDefinition) => Consumer;
+
+/** Up to 0.12.0, a program needed no route. Its `accept` stored messages under the first of these names, and its `process` under the second. */
+const namesWithoutRoute = ["", "process"];
+
+/** Runs a consumer's service until `isDone` holds. */
+export async function serveUntil(
+  consumer: Consumer,
+  isDone: () => boolean | Promise<boolean>,
+): Promise<void> {
+  const service = await consumer.start({ port: false, signals: false });
+  await until(isDone).finally(() => service.stop());
+}
+
 export type Shop = ReturnType<typeof openShop>;
 
 /** The small application whose data is in the dumps. It uses the public API only, and books each message in the table `booked`. */
-export function openShop({ pool, schema }: TestDatabase) {
+export function openShop({ pool, schema }: TestDatabase, keys: PayloadKeys = payloadKeys) {
   const store = postgres(pool, { schema });
-  const encrypted = postgres(pool, { schema, payloadKeys });
+  const encrypted = postgres(pool, { schema, payloadKeys: keys });
   const admin = createAdmin({ store });
-  const inbox = (consumer: string, options: object = {}) => createInbox({ store, consumer, ...options });
   const book =
     (consumer: string) =>
     async ({ id }: Message, { tx }: Pick<HandlerContext, "tx">): Promise<void> => {
       await tx.query("insert into booked (consumer, id) values ($1, $2)", [consumer, id]);
     };
+  const declare = (name: string, options: Options): Consumer =>
+    define({ name, pool, schema, routes: {}, ...options });
+  /** Declares a consumer whose one route is `main`. By default, that route books each message under the consumer's name. */
+  const consumer = (name: string, parts: RouteParts = {}, options: Options = {}): Consumer =>
+    declare(name, {
+      ...options,
+      routes: { main: { handler: book(name), formerNames: namesWithoutRoute, ...parts } },
+    });
+  const route = (name: string, parts?: RouteParts, options?: Options): Route =>
+    consumer(name, parts, options).route("main");
+  /** Runs the relay of these destinations until `isDone` holds. */
+  const relayUntil = (
+    destinations: Destinations,
+    isDone: () => boolean | Promise<boolean>,
+    options?: Options,
+  ): Promise<void> => serveUntil(declare("shop", { ...options, destinations }), isDone);
   async function booked(consumer: string): Promise<string[]> {
     const { rows } = await pool.query<{ id: string }>(
       "select id from booked where consumer = $1 order by n",
@@ -45,28 +82,33 @@ export function openShop({ pool, schema }: TestDatabase) {
     store,
     encrypted,
     admin,
-    inbox,
+    /** The options of a consumer whose payloads are encrypted. */
+    withKeys: { payloadKeys: keys },
+    declare,
+    consumer,
+    route,
+    relayUntil,
     book,
     booked,
-    async outcome(consumer: string, message: ReturnType<typeof payment>, options?: object): Promise<string> {
-      return (await inbox(consumer, options).process(message, book(consumer))).outcome;
+    async outcome(name: string, message: ReturnType<typeof payment>, options?: Options): Promise<string> {
+      return (await route(name, {}, options).process(message)).outcome;
     },
     async entry(filter: object, by = admin) {
       const [row] = await by.listQuarantine({ status: "all", ...filter });
       return (await by.entry(row!.id))!;
     },
     /** Handles stored messages until `total` are booked, and returns them by id. */
-    async work(consumer: string, total: number, options?: object): Promise<Map<string, Message>> {
+    async work(name: string, total: number, options?: Options): Promise<Map<string, Message>> {
       const messages = new Map<string, Message>();
-      await admin.retryNow({ consumer });
-      const run = inbox(consumer, options).work((message, context) => {
+      await admin.retryNow({ consumer: name });
+      const handler: RouteParts["handler"] = (message, context) => {
         messages.set(message.id, message);
-        return book(consumer)(message, context);
-      });
-      await until(
-        () => booked(consumer),
-        (ids) => ids.length >= total,
-      ).finally(() => run.stop());
+        return book(name)(message, context);
+      };
+      await serveUntil(
+        consumer(name, { handler }, options),
+        async () => (await booked(name)).length >= total,
+      );
       return messages;
     },
     async request(effect: {
@@ -79,25 +121,21 @@ export function openShop({ pool, schema }: TestDatabase) {
       const client = await pool.connect();
       try {
         await client.query("begin");
-        await createOutbox({ store, producer: "shop" }).send(client, { json: { amount: 5 }, ...effect });
+        await declare("shop", { destinations: { [effect.destination]: () => sent() } }).outbox.send(client, {
+          json: { amount: 5 },
+          ...effect,
+        });
         await client.query("commit");
       } finally {
         client.release(true);
       }
     },
     /** Relays until `total` effects have come, and returns them. */
-    async send(destination: string, total: number, on = store): Promise<Effect[]> {
+    async send(destination: string, total: number, options?: Options): Promise<Effect[]> {
       const effects: Effect[] = [];
       await admin.retryNow({ destination });
-      const relay = createRelay({
-        store: on,
-        destinations: { [destination]: (effect: Effect) => void effects.push(effect) },
-      });
-      await relay.start();
-      await until(
-        () => effects.length,
-        (sent) => sent >= total,
-      ).finally(() => relay.stop());
+      const deliver = (effect: Effect) => (effects.push(effect), sent());
+      await relayUntil({ [destination]: deliver }, () => effects.length >= total, options);
       return effects;
     },
   };

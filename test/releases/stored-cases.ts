@@ -2,18 +2,17 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { httpReceiver, type HttpReceiver } from "../../src/http.ts";
 import {
   createAdmin,
   createMessage,
   effectResults,
   offsets,
   type Intake,
+  type Route,
   type Source,
 } from "../../src/index.ts";
-import { createRelay, httpDestination } from "../../src/relay.ts";
-import { until } from "../support/wait.ts";
-import { allFields, body, longAgo, mended, payment, type Shop } from "./shop.ts";
+import { httpDestination } from "../../src/relay.ts";
+import { allFields, body, longAgo, mended, payment, type Options, type Shop } from "./shop.ts";
 
 /** The messages that the consumer of each fingerprint mode has applied. */
 export const applied = [
@@ -43,7 +42,17 @@ export const webhooks = [
   ["stripe", { body: '{"id":"evt_stripe","object":"event","type":"paid","data":{"object":{"id":"in_1"}}}' }],
 ] as const;
 
-async function knowsIds({ outcome }: Shop, consumer: string, fingerprint?: object): Promise<void> {
+/** The route of the shop's own API. */
+export const ofPayments = {
+  format: "idempotency-key",
+  webhook: { principal: () => ({ tenant: "acme", producer: "user-1" }) },
+} as const;
+
+async function knowsIds(
+  { outcome }: Shop,
+  consumer: string,
+  fingerprint?: Options["fingerprint"],
+): Promise<void> {
   for (const message of applied) {
     assert.equal(await outcome(consumer, message, { fingerprint }), "duplicate", message.id);
     assert.equal(
@@ -55,9 +64,9 @@ async function knowsIds({ outcome }: Shop, consumer: string, fingerprint?: objec
   assert.equal(await outcome(consumer, payment("json", { tenant: "other" }), { fingerprint }), "applied");
 }
 
-/** Posts to a receiver, by default with a small JSON body. */
-export const post = (receiver: HttpReceiver, path: string, init: RequestInit): Promise<Response> =>
-  receiver(new Request(`http://shop.test${path}`, { method: "POST", body: '{"amount":5}', ...init }));
+/** Posts to a route, by default with a small JSON body. */
+export const post = (route: Route, path: string, init: RequestInit): Promise<Response> =>
+  route.fetch(new Request(`http://shop.test${path}`, { method: "POST", body: '{"amount":5}', ...init }));
 
 const textOf = (stored?: { readonly payload: Uint8Array | null }): string =>
   Buffer.from(stored?.payload ?? []).toString();
@@ -125,26 +134,16 @@ export const storedCases: Readonly<Record<string, (shop: Shop) => Promise<void>>
       assert.equal(await shop.outcome(consumer, payment("json", { payload }), { fingerprint }), "duplicate");
     }
   },
-  async "webhooks with the default producer of their format"({ inbox, book, booked }) {
+  async "webhooks with the default producer of their format"({ route, booked }) {
     const before = await booked("hooks");
-    for (const [identity, init] of webhooks) {
-      const receiver = httpReceiver({
-        inbox: inbox("hooks"),
-        identity,
-        verify: false,
-        handler: book("hooks"),
-      });
-      assert.equal((await post(receiver, "/hooks", init)).status, 204, identity);
+    for (const [format, init] of webhooks) {
+      const hooks = route("hooks", { format, webhook: { verify: false }, formerNames: [`http:${format}`] });
+      assert.equal((await post(hooks, "/hooks", init)).status, 204, format);
     }
     assert.deepEqual(await booked("hooks"), before);
   },
-  async "responses to requests with a key"({ inbox }) {
-    const receiver = httpReceiver({
-      inbox: inbox("api"),
-      identity: "idempotency-key",
-      principal: () => ({ tenant: "acme", producer: "user-1" }),
-      handler: () => new Response("handled again"),
-    });
+  async "responses to requests with a key"({ route }) {
+    const receiver = route("api", { ...ofPayments, handler: () => new Response("handled again") });
     const headers = { "idempotency-key": '"key-1"' };
     const response = await post(receiver, "/payments", { headers });
     assert.deepEqual(
@@ -154,16 +153,18 @@ export const storedCases: Readonly<Record<string, (shop: Shop) => Promise<void>>
     assert.equal((await post(receiver, "/payments", { headers, body: "{}" })).status, 422);
     assert.equal((await post(receiver, "/refunds", { headers })).status, 422);
   },
-  async "offsets of a log"({ inbox, book, booked }) {
-    await inbox("meter", { protect: offsets() }).run(log(5), book("meter")).finished;
+  async "offsets of a log"({ route, booked }) {
+    await (
+      await route("meter", { protect: offsets(), formerNames: ["log:meter"] }).run(() => log(5))
+    ).finished;
     assert.deepEqual(await booked("meter"), ["T/0/0", "T/0/1", "T/0/2", "T/0/3", "T/0/4"]);
   },
-  async "waiting messages, in the order of their keys"({ admin, inbox, outcome, work, booked, entry }) {
+  async "waiting messages, in the order of their keys"({ admin, route, outcome, work, booked, entry }) {
     const ofKey = async (key: string): Promise<string[]> =>
       (await booked("queue")).filter((id) => id[0] === key);
     assert.equal((await admin.listWaiting({ consumer: "queue", messageId: "a-1" }))[0]?.attempts, 1);
     assert.equal(await outcome("queue", payment("c-1", allFields)), "stored");
-    await inbox("queue").accept(["a-4", "b-3"].map((id) => payment(id, { tenant: "acme", key: id[0] })));
+    for (const id of ["a-4", "b-3"]) await route("queue").accept(payment(id, { tenant: "acme", key: id[0] }));
     const stored = (await work("queue", 5)).get("c-1")!;
     const { tenant, key, type, time, headers } = stored;
     assert.deepEqual([{ tenant, key, type, time, headers }, stored.text()], [allFields, body]);
@@ -210,7 +211,7 @@ export const storedCases: Readonly<Record<string, (shop: Shop) => Promise<void>>
       [...Array(20).keys()],
     );
   },
-  async "the Idempotency-Key of effects without an answer"({ admin, store, pool }) {
+  async "the Idempotency-Key of effects without an answer"({ admin, relayUntil, pool }) {
     const keys = new Set<unknown>();
     const bank = createServer(({ headers }, response) => {
       keys.add(headers["idempotency-key"]);
@@ -218,24 +219,24 @@ export const storedCases: Readonly<Record<string, (shop: Shop) => Promise<void>>
     });
     await once(bank.listen(0, "127.0.0.1"), "listening");
     const url = `http://127.0.0.1:${(bank.address() as AddressInfo).port}/`;
-    const relay = createRelay({ store, destinations: { bank: httpDestination({ url }) } });
     try {
       await admin.retryNow({ destination: "bank" });
-      await relay.start();
-      await until(async () => (await admin.countWaiting({ destination: "bank" })) === 0);
+      await relayUntil(
+        { bank: { via: () => httpDestination({ url }) } },
+        async () => (await admin.countWaiting({ destination: "bank" })) === 0,
+      );
     } finally {
-      await relay.stop();
       bank.close();
     }
     const { rows } = await pool.query<{ key: string }>("select key from paid_out");
     assert.deepEqual(keys, new Set(rows.map(({ key }) => key)));
   },
-  async "encrypted payloads"({ encrypted, work, entry, send }) {
-    assert.equal((await work("cards", 1, { store: encrypted })).get("card-waits")?.text(), "secret 1");
+  async "encrypted payloads"({ encrypted, withKeys, work, entry, send }) {
+    assert.equal((await work("cards", 1, withKeys)).get("card-waits")?.text(), "secret 1");
     assert.equal(
       textOf((await entry({ consumer: "cards" }, createAdmin({ store: encrypted }))).body),
       "secret 2",
     );
-    assert.equal((await send("vault", 1, encrypted))[0]?.json(), "secret 3");
+    assert.equal((await send("vault", 1, withKeys))[0]?.json(), "secret 3");
   },
 };

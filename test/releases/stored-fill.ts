@@ -2,10 +2,8 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { offsets } from "../../src/index.ts";
 import { again, httpDestination, refused, sent, type Effect } from "../../src/relay.ts";
-import { httpReceiver } from "../../src/http.ts";
-import { until } from "../support/wait.ts";
-import { allFields, longAgo, payment } from "./shop.ts";
-import { applied, log, post, webhooks } from "./stored-cases.ts";
+import { allFields, longAgo, payment, serveUntil, type RouteParts } from "./shop.ts";
+import { applied, log, ofPayments, post, webhooks } from "./stored-cases.ts";
 import { ann, notNow, reject, slowRetries, type Fill } from "./writer/filling.ts";
 import { silentBank } from "./writer/silent-bank.ts";
 
@@ -14,7 +12,7 @@ const fingerprints = {
   "by-bytes": { by: "bytes" },
   "by-json": { by: "json" },
   "by-json-except": { by: "json", except: ["/at"] },
-};
+} as const;
 
 /** Stores what stored-cases.ts looks for. Its cases know the ids of the first seven quarantine entries, so keep the order. */
 export const storedFill: Fill = {
@@ -31,46 +29,43 @@ export const storedFill: Fill = {
     assert.equal(await command("retention", "clean", "--rotate"), 0);
     await outcome("forever", payment("kept"), { retention: "forever" });
   },
-  async "ids and fingerprints"({ inbox, book }) {
+  async "ids and fingerprints"({ route }) {
     for (const [consumer, fingerprint] of Object.entries(fingerprints))
-      await inbox(consumer, { fingerprint }).processBatch(applied, book(consumer));
+      await route(consumer, {}, { fingerprint }).processBatch(applied);
   },
-  async "webhooks with the default producer of their format"({ inbox, book }) {
-    for (const [identity, init] of webhooks) {
-      const receiver = httpReceiver({
-        inbox: inbox("hooks"),
-        identity,
-        verify: false,
-        handler: book("hooks"),
-      });
-      assert.equal((await post(receiver, "/hooks", init)).status, 204);
+  async "webhooks with the default producer of their format"({ route }) {
+    for (const [format, init] of webhooks) {
+      const hooks = route("hooks", { format, webhook: { verify: false }, formerNames: [`http:${format}`] });
+      assert.equal((await post(hooks, "/hooks", init)).status, 204);
     }
   },
-  async "the response to a request with a key"({ inbox }) {
-    const receiver = httpReceiver({
-      inbox: inbox("api"),
-      identity: "idempotency-key",
-      principal: () => ({ tenant: "acme", producer: "user-1" }),
-      handler: () => Response.json({ payment: 17 }, { status: 201, headers: { location: "/payments/17" } }),
+  async "the response to a request with a key"({ route }) {
+    const handler = () =>
+      Response.json({ payment: 17 }, { status: 201, headers: { location: "/payments/17" } });
+    await post(route("api", { ...ofPayments, handler }), "/payments", {
+      headers: { "idempotency-key": '"key-1"' },
     });
-    await post(receiver, "/payments", { headers: { "idempotency-key": '"key-1"' } });
   },
-  async "offsets of a log"({ inbox, book }) {
-    await inbox("meter", { protect: offsets() }).run(log(3), book("meter")).finished;
+  async "offsets of a log"({ route }) {
+    await (
+      await route("meter", { protect: offsets(), formerNames: ["log:meter"] }).run(() => log(3))
+    ).finished;
   },
-  async "messages behind a failed one and behind one in quarantine"({ admin, inbox }) {
-    const queue = inbox("queue", slowRetries);
-    const ids = ["a-1", "a-2", "a-3", "b-1", "b-2"];
-    await queue.accept(ids.map((id) => payment(id, { tenant: "acme", key: id[0] })));
-    const work = queue.work(({ key }) => (key === "b" ? reject() : notNow()));
-    await until(async () => (await admin.countQuarantine({ consumer: "queue" })) === 1);
-    await until(async () => (await admin.listWaiting({ messageId: "a-1" }))[0]?.attempts === 1);
-    await work.stop();
-    await queue.accept(payment("c-1", allFields));
+  async "messages behind a failed one and behind one in quarantine"({ admin, consumer, route }) {
+    for (const id of ["a-1", "a-2", "a-3", "b-1", "b-2"])
+      await route("queue").accept(payment(id, { tenant: "acme", key: id[0] }));
+    await serveUntil(
+      consumer("queue", { handler: ({ key }) => (key === "b" ? reject() : notNow()) }, slowRetries),
+      async () =>
+        (await admin.countQuarantine({ consumer: "queue" })) === 1 &&
+        (await admin.listWaiting({ messageId: "a-1" }))[0]?.attempts === 1,
+    );
+    await route("queue").accept(payment("c-1", allFields));
   },
-  async "the quarantine and its decisions"({ admin, inbox, outcome, entry }) {
-    await inbox("desk").process(payment("open", allFields), reject);
-    for (const id of ["retried", "repaired", "discarded"]) await inbox("desk").process(payment(id), reject);
+  async "the quarantine and its decisions"({ admin, route, outcome, entry }) {
+    const desk = route("desk", { handler: reject });
+    await desk.process(payment("open", allFields));
+    for (const id of ["retried", "repaired", "discarded"]) await desk.process(payment(id));
     await outcome("desk", payment("conflict"));
     await outcome("desk", payment("conflict", { payload: '{"amount":50}' }));
     await outcome("desk", payment("", { payload: "no id" }));
@@ -79,14 +74,14 @@ export const storedFill: Fill = {
     await admin.decide("discard", await idOf("discarded"), ann("a test order"));
     await admin.repair(await idOf("repaired"), { payload: '{"amount":12}' }, ann("a wrong amount"));
   },
-  async "encrypted payloads"({ inbox, encrypted, withOutbox }) {
-    const cards = inbox("cards", { store: encrypted });
+  async "encrypted payloads"({ route, withKeys, withOutbox }) {
+    const cards = route("cards", { handler: reject }, withKeys);
     await cards.accept(payment("card-waits", { payload: "secret 1" }));
-    await cards.process(payment("card-open", { payload: "secret 2" }), reject);
+    await cards.process(payment("card-open", { payload: "secret 2" }));
     const effect = { destination: "vault", id: "card-effect", json: "secret 3" };
-    await withOutbox((outbox, client) => outbox.send(client, effect), { store: encrypted });
+    await withOutbox("vault", (outbox, client) => outbox.send(client, effect), withKeys);
   },
-  async "effects that were sent, wait or were refused"({ admin, inbox, request, relayUntil }) {
+  async "effects that were sent, wait or were refused"({ admin, route, request, relayUntil }) {
     for (const id of ["sent", "failed", "refused"]) await request({ destination: "mail", id, key: id });
     await request({ destination: "mail", id: "behind-refused", key: "refused" });
     const tried = new Set<string>();
@@ -101,14 +96,18 @@ export const storedFill: Fill = {
     );
     await request({ destination: "mail", id: "pending" });
     // These are stored as one row.
-    await inbox("orders").process(payment("order"), (_, { outbox }) => {
+    const handler: RouteParts["handler"] = (_, { outbox }) => {
       for (let i = 0; i < 20; i++) outbox.send({ destination: "parcels", key: "order", json: i });
-    });
+    };
+    await route("orders", { handler }, { destinations: { parcels: () => sent() } }).process(payment("order"));
   },
   async "effects without an answer"({ pool, request, relayUntil }) {
     await request({ destination: "bank", id: "transfer" });
     await request({ destination: "bank", id: "transfer-of-tenant", tenant: "acme" });
     await using bank = await silentBank(pool, "paid_out");
-    await relayUntil({ bank: httpDestination({ url: bank.url }) }, async () => (await bank.paid()) === 2);
+    await relayUntil(
+      { bank: { via: () => httpDestination({ url: bank.url }) } },
+      async () => (await bank.paid()) === 2,
+    );
   },
 };

@@ -8,47 +8,38 @@ import { createProgram } from "../../src/cli/program.ts";
 import { redactFor } from "../../src/cli/output/redact.ts";
 import { apiNames } from "./api-names.ts";
 import { flagsOf } from "./flags-of.ts";
-import { releases } from "./releases.ts";
+import { lastRelease } from "./releases.ts";
+import { apiOf, commandsOf, type Names } from "./surface-of.ts";
 
-type Names = ReadonlyMap<string, readonly string[]>;
+/** By export or command: the names that were removed on purpose, or `*` for all of them. */
+const removed: Names = new Map(
+  readFileSync(join(import.meta.dirname, "removed.txt"), "utf8")
+    .split("\n")
+    .filter((line) => line !== "" && !line.startsWith("#"))
+    .map((line) => line.split(": "))
+    .map(([owner, names]) => [owner!, names!.split(" ")]),
+);
 
-/** Reads a file of lines such as `inbox migrate: --print --role`. */
-function read(file: string): Names {
-  const lines = readFileSync(join(import.meta.dirname, file), "utf8")
-    .trim()
-    .split("\n");
-  return new Map(lines.map((line) => line.split(": ")).map(([owner, names]) => [owner!, names!.split(" ")]));
-}
+/** A removed member takes its own members, options and texts with it. */
+const covers = (listed: string, name: string): boolean =>
+  listed === "*" || name === listed || (name.startsWith(listed) && /[.()=]/.test(name[listed.length]!));
 
-/** Both releases have these types, with other members. The types are those of 4b8679f. */
-const changed = read("1416288/changed.txt");
-
-const missing = (file: string, today: Names, excused?: Names): string[] =>
-  [...read(file)].flatMap(([owner, names]) =>
-    names
-      .filter(
-        (name) =>
-          !today.get(owner)?.includes(name) && !excused?.get(owner)?.some((start) => name.startsWith(start)),
-      )
-      .map((name) => `${owner}: ${name}`),
-  );
-
-let api: Names | undefined;
-
-for (const { commit: release } of releases) {
-  test(`the exports, types and options of ${release} are still there`, () => {
-    assert.deepEqual(
-      missing(
-        `${release}/api.txt`,
-        (api ??= apiNames(entryPoints)),
-        release === "1416288" ? changed : undefined,
-      ),
-      [],
+/** Returns what is gone and not listed as removed, as lines for removed.txt. */
+function missing(released: Names, today: Names): string[] {
+  return [...released].flatMap(([owner, names]) => {
+    const gone = names.filter(
+      (name) => !today.get(owner)?.includes(name) && !removed.get(owner)?.some((one) => covers(one, name)),
     );
-  });
-
-  test(`the commands and flags of ${release} are still there`, () => {
-    const program = createProgram(processIo(redactFor({})));
-    assert.deepEqual(missing(`${release}/commands.txt`, new Map(flagsOf(program, "inbox"))), []);
+    const outermost = gone.filter((name) => !gone.some((other) => other !== name && covers(other, name)));
+    return gone.length === 0 ? [] : [`${owner}: ${today.has(owner) ? outermost.join(" ") : "*"}`];
   });
 }
+
+test("the exports, types and options of the last release are still there, except those in removed.txt", async () => {
+  assert.deepEqual(missing(await apiOf(lastRelease), apiNames(entryPoints)), []);
+});
+
+test("the commands and flags of the last release are still there, except those in removed.txt", async () => {
+  const program = createProgram(processIo(redactFor({})));
+  assert.deepEqual(missing(await commandsOf(lastRelease), new Map(flagsOf(program, "inbox"))), []);
+});

@@ -1,10 +1,9 @@
-// Writes dump.sql.gz, api.txt and commands.txt of the last release in releases.ts, with that release's own code. See RELEASING.md.
+// Writes dump.sql.gz of the last release in releases.ts, with that release's own code. See RELEASING.md.
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { lastRelease } from "./releases.ts";
 import { dumpOf } from "./writer/dump-of.ts";
-import { apiOf, commandsOf } from "./writer/surface-of.ts";
 
 /** Every lease in the dump ends within this time. */
 const leasesMs = 120_000;
@@ -17,8 +16,6 @@ if (existsSync(pathOf("dump.sql.gz"))) {
   );
   process.exit(1);
 }
-writeFileSync(pathOf("api.txt"), await apiOf(lastRelease));
-writeFileSync(pathOf("commands.txt"), await commandsOf(lastRelease));
 writeFileSync(pathOf("dump.sql.gz"), gzipSync(await dumpOf(lastRelease), { level: 9 }));
 const afterDump = new Date(Date.now() + leasesMs).toISOString().replace(/\.\d+/, "");
 // The release logs its last warnings at the end of the process, and this line must come after them.

@@ -89,7 +89,9 @@ test("a kill in the middle leaves the old schema working, and the next conversio
     assert.equal((await inbox("accounting").process(payment(stage), done)).outcome, "applied");
   }
   await migrate(pool, { schema });
-  const copies = await openShop(database).inbox("accounting").processBatch(payments, done);
+  const copies = await openShop(database)
+    .route("accounting", { handler: done, transactions: "auto" })
+    .processBatch(payments);
   assert.deepEqual(new Set(copies.map(({ outcome }) => outcome)), new Set(["duplicate"]));
 });
 
@@ -119,7 +121,7 @@ test("keeps the rights of roles and views on `seen`, and drops nothing of the ap
     ...database,
     pool: await testPool(t, { options: `-c search_path=${schema} -c role=${service}` }),
   });
-  assert.equal((await shop.inbox("accounting").accept(payment("2"))).outcome, "stored");
+  assert.equal((await shop.route("accounting").accept(payment("2"))).outcome, "stored");
   await shop.work("accounting", 1);
   assert.equal((await pool.query("select from report")).rowCount, 2);
   const { rows } = await pool.query(

@@ -50,17 +50,14 @@ test("messages keep the bodies of all their entries, and an interrupted decision
   assert.equal((await entries.unfinished()).length, 1);
   await desk.process(payment("later"), reject);
 
-  const { admin, bodies, encrypted, ...shop } = await convert(database);
+  const { admin, bodies, withKeys, ...shop } = await convert(database);
   assert.deepEqual(await bodies("1"), ["retried", body, undefined]);
   assert.deepEqual(await bodies("2"), ["repaired", body, "12"]);
-  assert.deepEqual([...(await shop.work("desk", 2, { store: encrypted })).keys()].sort(), [
-    "chosen",
-    "named",
-  ]);
+  assert.deepEqual([...(await shop.work("desk", 2, withKeys)).keys()].sort(), ["chosen", "named"]);
   assert.deepEqual(await bodies("5"), ["open", body, undefined]);
   assert.equal(await shop.outcome("desk", payment("twice")), "duplicate");
   assert.equal(await shop.outcome("desk", payment("twice", { payload: "12" })), "duplicate");
-  await shop.inbox("desk").process(payment("new"), () => quarantine("no such account"));
+  await shop.route("desk", { handler: () => quarantine("no such account") }).process(payment("new"));
   assert.equal((await shop.entry({ messageId: "new" })).id, "6");
 
   await admin.erase("desk", { tenant: "", producer: "shop", id: "twice" }, mended);
@@ -94,10 +91,10 @@ test("effects keep their decisions and their digests, also after a repair", asyn
   await refusals.retryMany({ type: "chosen" }, interrupted);
   assert.equal((await refusals.unfinished()).length, 1);
 
-  const { admin, bodies, encrypted, entry, send } = await convert(database);
+  const { admin, bodies, encrypted, withKeys, entry, send } = await convert(database);
   const idOf = async (messageId: string): Promise<string> => (await entry({ messageId }, admin)).id;
   await admin.repair(await idOf("open"), { payload: "7" }, mended);
-  const sent = await send("bank", 3, encrypted);
+  const sent = await send("bank", 3, withKeys);
   assert.deepEqual(sent.map((effect) => `${effect.id} ${effect.text()}`).sort(), [
     "chosen 5",
     "open 7",
@@ -147,16 +144,15 @@ test("replays, retired consumers and sources, file positions and outages are kep
     (await shop.admin.decisions()).map(({ kind }) => kind),
     ["retire-source", "retire"],
   );
-  await assert.rejects(shop.inbox("first").work(done).finished, { code: "consumer-retired" });
+  await assert.rejects(shop.consumer("first").runDue({ timeLimitMs: 120_000 }), { code: "consumer-retired" });
   assert.equal(await shop.outcome("second", payment("1")), "applied");
   const stopped = await pool.query("select source from source where stopped @> '2020-01-02Z'::timestamptz");
   assert.deepEqual(stopped.rows, [{ source: "queue" }]);
-  const again = replayFile({ from: file, identity: formats.json(byId) });
   await replay({
-    store: shop.store,
+    consumer: shop.consumer("balances@2", { format: formats.json(byId), handler: shop.book("again") }),
+    route: "main",
     policy,
-    source: again,
-    handler: shop.book("again"),
+    source: (route) => replayFile({ ...route, from: file }),
     fromStart: true,
     ...mended,
   }).finished;
@@ -173,8 +169,8 @@ test("an S3 event whose sequencer ends in zeros is still a duplicate", async (t)
     "applied",
   );
 
-  const { inbox } = await convert(database);
+  const { route } = await convert(database);
   const [item] = formats.s3().read(delivery);
   assert.ok(item?.kind === "message");
-  assert.equal((await inbox("files").process(item.received, done)).outcome, "duplicate");
+  assert.equal((await route("files").process(item.received)).outcome, "duplicate");
 });

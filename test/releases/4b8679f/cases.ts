@@ -31,7 +31,9 @@ export const since4b8679f: Readonly<Record<string, (shop: Shop) => Promise<void>
     assert.match(results ?? "", /message\?consumer=desk&(amp;)?[^"]*id=open/);
   },
   async "kept results"(shop) {
-    const copy = await shop.inbox("results", { keepResults: true }).process(payment("result"), () => "again");
+    const copy = await shop
+      .route("results", { keepResults: true, handler: () => "again" })
+      .process(payment("result"));
     assert.deepEqual("result" in copy && copy.result, { invoice: 17 });
   },
 };

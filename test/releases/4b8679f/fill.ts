@@ -8,7 +8,9 @@ export const fill: Fill = {
     const protect = versions({ entity: () => "sku-1", version: ({ id }) => id });
     await outcome("prices", payment("5"), { protect });
   },
-  async "a kept result"({ inbox }) {
-    await inbox("results", { keepResults: true }).process(payment("result"), () => ({ invoice: 17 }));
+  async "a kept result"({ route }) {
+    await route("results", { keepResults: true, handler: () => ({ invoice: 17 }) }).process(
+      payment("result"),
+    );
   },
 };

@@ -3,13 +3,12 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { effectResults } from "../../../src/index.ts";
-import { createRelay, httpDestination } from "../../../src/relay.ts";
-import { until } from "../../support/wait.ts";
+import { httpDestination } from "../../../src/relay.ts";
 import { payment, type Shop } from "../shop.ts";
 
 /** What the dumps of 80943bf5 and of all later releases also hold. */
 export const since80943bf5: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
-  async "the keys of two producers with one effect id"({ admin, store, pool }) {
+  async "the keys of two producers with one effect id"({ admin, relayUntil, pool }) {
     const keys: Record<string, unknown> = {};
     const bank = createServer(({ headers }, response) => {
       keys[String(headers["ce-source"])] = headers["idempotency-key"];
@@ -17,13 +16,13 @@ export const since80943bf5: Readonly<Record<string, (shop: Shop) => Promise<void
     });
     await once(bank.listen(0, "127.0.0.1"), "listening");
     const url = `http://127.0.0.1:${(bank.address() as AddressInfo).port}/`;
-    const relay = createRelay({ store, destinations: { payouts: httpDestination({ url }) } });
     try {
       await admin.retryNow({ destination: "payouts" });
-      await relay.start();
-      await until(async () => (await admin.countWaiting({ destination: "payouts" })) === 0);
+      await relayUntil(
+        { payouts: { via: () => httpDestination({ url }) } },
+        async () => (await admin.countWaiting({ destination: "payouts" })) === 0,
+      );
     } finally {
-      await relay.stop();
       bank.close();
     }
     const { rows } = await pool.query<{ producer: string; key: string }>("select * from paid_twins");
@@ -38,10 +37,9 @@ export const since80943bf5: Readonly<Record<string, (shop: Shop) => Promise<void
     const [instalment] = await admin.listWaiting({ destination: "instalments" });
     assert.equal(Math.round((instalment!.dueAt!.getTime() - Date.now()) / 86_400_000), 90);
   },
-  async "the failed attempts of a message whose sender must deliver it again"({ inbox }) {
-    const third = await inbox("awaited").process(payment("comes-again"), () =>
-      Promise.reject(new Error("not now")),
-    );
+  async "the failed attempts of a message whose sender must deliver it again"({ route }) {
+    const handler = () => Promise.reject(new Error("not now"));
+    const third = await route("awaited", { handler }).process(payment("comes-again"));
     assert.deepEqual([third.outcome, third.attempts], ["failed", 3]);
   },
 };

@@ -1,36 +1,39 @@
 import assert from "node:assert/strict";
 import { inboxConsole } from "../../../src/console.ts";
-import { createAdmin, migrate, postgres, type Inbox, type Source } from "../../../src/index.ts";
+import { createAdmin, migrate, postgres } from "../../../src/index.ts";
 import { listReplays } from "../../../src/replay.ts";
-import { until } from "../../support/wait.ts";
-import { mended, payment, type Shop } from "../shop.ts";
-
-const done = async (): Promise<void> => undefined;
-
-/** A queue without new messages. */
-const quietQueue = (name: string): Source => ({ name, start: done, settle: done, stop: done, close: done });
+import { mended, payment, serveUntil, type Options, type Shop } from "../shop.ts";
 
 interface Running {
+  /** The name under which its messages were stored. */
   readonly source: string;
   /** The name under which the messages are booked. */
   readonly as: string;
   readonly total: number;
 }
 
-/** Runs a source until it has applied `total` stored messages, and returns their ids. */
-async function run(shop: Shop, inbox: Inbox, { source, as, total }: Running): Promise<string[]> {
-  await shop.admin.retryNow({ consumer: inbox.consumer });
-  const running = inbox.run(quietQueue(source), shop.book(as));
-  await until(async () => (await shop.booked(as)).length >= total).finally(() => running.stop());
+/** Runs a route that has the source among its former names until `total` messages are booked, and returns their ids. */
+async function run(
+  shop: Shop,
+  consumer: string,
+  { source, as, total }: Running,
+  options?: Options,
+): Promise<string[]> {
+  await shop.admin.retryNow({ consumer });
+  const declared = shop.consumer(consumer, { formerNames: [source], handler: shop.book(as) }, options);
+  await serveUntil(declared, async () => (await shop.booked(as)).length >= total);
   return shop.booked(as);
 }
+
+/** The options of the consumer "tenants". */
+export const manySchemas: Options = { schema: ({ tenant }) => `tenant_${tenant}`, schemas: "tenant_*" };
 
 /** What the dumps of a35947f0 and of all later releases also hold. */
 export const sinceA35947f0: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
   async "the sources of waiting messages"(shop) {
-    const { admin, inbox, book, booked } = shop;
+    const { admin } = shop;
     const of = (source: string, total: number): Promise<string[]> =>
-      run(shop, inbox("routed"), { source: `queue:${source}`, as: source, total });
+      run(shop, "routed", { source: `queue:${source}`, as: source, total });
     assert.deepEqual(
       (await admin.listWaiting({ consumer: "routed" })).map(({ source }) => source ?? ""),
       ["queue:payments", "queue:refunds", "queue:refunds", "vouchers", ""],
@@ -41,9 +44,10 @@ export const sinceA35947f0: Readonly<Record<string, (shop: Shop) => Promise<void
     assert.deepEqual(await of("refunds", 2), ["refund-1", "refund-2"]);
     assert.deepEqual(await of("disputes", 1), ["dispute-1"]);
     assert.deepEqual([...(await shop.work("routed", 1)).keys()], ["no-source"]);
-    await inbox("routed").work(book("vouchers"), { sources: ["vouchers"], untilDrained: true }).finished;
-    assert.deepEqual(await booked("vouchers"), ["voucher-1"]);
-    assert.deepEqual(await run(shop, inbox("moved"), { source: "queue:v2", as: "moved", total: 1 }), [
+    assert.deepEqual(await run(shop, "routed", { source: "vouchers", as: "vouchers", total: 1 }), [
+      "voucher-1",
+    ]);
+    assert.deepEqual(await run(shop, "moved", { source: "queue:v1", as: "moved", total: 1 }), [
       "left-behind",
     ]);
   },
@@ -64,7 +68,7 @@ export const sinceA35947f0: Readonly<Record<string, (shop: Shop) => Promise<void
       [waiting.length, waiting.filter(({ code }) => code === "consumer-failing").length],
       [30, 13],
     );
-    const ids = await run(shop, shop.inbox("broken"), { source: "queue:orders", as: "broken", total: 30 });
+    const ids = await run(shop, "broken", { source: "queue:orders", as: "broken", total: 30 });
     const numbers = ids.map((id) => Number(id.slice("order-".length)));
     // Two orders have each key.
     for (let n = 0; n < 15; n++)
@@ -77,9 +81,7 @@ export const sinceA35947f0: Readonly<Record<string, (shop: Shop) => Promise<void
     const { pool } = shop;
     for (const schema of ["tenant_7", "tenant_9"]) await migrate(pool, { schema });
     await createAdmin({ store: postgres(pool, { schema: "tenant_7" }) }).retryNow({ consumer: "tenants" });
-    const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}`, schemas: "tenant_*" });
-    const inbox = shop.inbox("tenants", { store });
-    const ids = await run(shop, inbox, { source: "queue:tenants", as: "tenants", total: 4 });
+    const ids = await run(shop, "tenants", { source: "queue:tenants", as: "tenants", total: 4 }, manySchemas);
     assert.deepEqual(
       ["7", "9"].map((tenant) => ids.filter((id) => id.startsWith(tenant))),
       [
@@ -88,12 +90,9 @@ export const sinceA35947f0: Readonly<Record<string, (shop: Shop) => Promise<void
       ],
     );
     for (const id of ids)
-      assert.equal(
-        (await inbox.process(payment(id, { tenant: id[0] }), shop.book("tenants"))).outcome,
-        "duplicate",
-      );
+      assert.equal(await shop.outcome("tenants", payment(id, { tenant: id[0] }), manySchemas), "duplicate");
   },
-  async "a replay and a retired consumer"({ store, inbox, outcome }) {
+  async "a replay and a retired consumer"({ store, consumer, outcome }) {
     assert.deepEqual(
       (await listReplays(store))
         .filter(({ consumer }) => consumer.startsWith("balances"))
@@ -101,7 +100,7 @@ export const sinceA35947f0: Readonly<Record<string, (shop: Shop) => Promise<void
       [["balances@2", "version 2 counts payments"]],
     );
     assert.equal(await outcome("balances@2", payment("h-1")), "duplicate");
-    await assert.rejects(inbox("balances@1").work(done, { untilDrained: true }).finished, {
+    await assert.rejects(consumer("balances@1").runDue({ timeLimitMs: 120_000 }), {
       code: "consumer-retired",
     });
   },

@@ -2,13 +2,11 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { httpReceiver, type HttpReceiverOptions } from "../../../src/http.ts";
 import { createAdmin, effectResults, formats, type Message } from "../../../src/index.ts";
-import { createRelay, sent, type Effect } from "../../../src/relay.ts";
+import { sent, type Effect } from "../../../src/relay.ts";
 import { replay, replayFile } from "../../../src/replay.ts";
 import { moveHorizon } from "../../support/horizon.ts";
-import { until } from "../../support/wait.ts";
-import { mended, type Shop } from "../shop.ts";
+import { mended, serveUntil, type RouteParts, type Shop } from "../shop.ts";
 
 /** The consumer "ledger" applied the first. The second was discarded, the third was repaired, and both entries were purged. */
 export const history = [
@@ -27,10 +25,10 @@ export async function rebuild(shop: Shop, of: string, consumer: string): Promise
     const from = join(folder, "history.ndjson");
     writeFileSync(from, history.map((line) => `${JSON.stringify(line)}\n`).join(""));
     await replay({
-      store: shop.store,
+      consumer: shop.consumer(consumer, { format: formats.json({ idPath: "/id", producer: "shop" }) }),
+      route: "main",
       policy: { kind: "rebuild", of, consumer },
-      source: replayFile({ from, identity: formats.json({ idPath: "/id", producer: "shop" }) }),
-      handler: shop.book(consumer),
+      source: (route) => replayFile({ ...route, from }),
       ...mended,
     }).finished;
   } finally {
@@ -39,21 +37,16 @@ export async function rebuild(shop: Shop, of: string, consumer: string): Promise
   return shop.booked(consumer);
 }
 
-/** Applies the stored webhooks of a receiver, and returns the id and the request of each. */
-async function storedWebhooks(
-  { admin, inbox }: Shop,
-  consumer: string,
-  options: Pick<HttpReceiverOptions, "identity" | "source">,
-): Promise<string[]> {
+/** Applies the stored webhooks of a route, and returns the id and the request of each. */
+async function storedWebhooks(shop: Shop, consumer: string, parts: RouteParts): Promise<string[]> {
   const seen: string[] = [];
-  await admin.retryNow({ consumer });
-  const work = httpReceiver({
-    ...options,
-    inbox: inbox(consumer),
-    verify: false,
-    handler: ({ id }, { request }) => void seen.push(`${id} ${request.method} ${request.url}`),
-  }).work();
-  await until(async () => (await admin.countWaiting({ consumer })) === 0).finally(() => work.stop());
+  await shop.admin.retryNow({ consumer });
+  const declared = shop.consumer(consumer, {
+    ...parts,
+    webhook: { verify: false },
+    handler: ({ id }, { request }) => void seen.push(`${id} ${request?.method} ${request?.url}`),
+  });
+  await serveUntil(declared, async () => (await shop.admin.countWaiting({ consumer })) === 0);
   return seen;
 }
 
@@ -78,17 +71,17 @@ export const sinceBdd1d3b9: Readonly<Record<string, (shop: Shop) => Promise<void
     );
     assert.ok((await admin.decisions(1_000)).some(({ why }) => why === "paid in cash"));
   },
-  async "a tenant that has used up its rate limit"({ admin, store, request }) {
+  async "a tenant that has used up its rate limit"({ admin, relayUntil, request }) {
     await request({ destination: "texts", id: "text-5", tenant: "acme" });
     await request({ destination: "texts", id: "text-6", tenant: "other" });
     const ids: string[] = [];
     const deliver = ({ id }: Effect) => (ids.push(id), Promise.resolve(sent()));
-    const relay = createRelay({ store, destinations: { texts: { deliver, rateLimit: textsLimit } } });
-    await relay.start();
-    const waiting = await until(
-      () => admin.listWaiting({ destination: "texts" }),
-      (rows) => ids.length > 0 && rows.every(({ rateLimited }) => rateLimited),
-    ).finally(() => relay.stop());
+    const list = () => admin.listWaiting({ destination: "texts" });
+    await relayUntil(
+      { texts: { deliver, rateLimit: textsLimit } },
+      async () => ids.length > 0 && (await list()).every(({ rateLimited }) => rateLimited),
+    );
+    const waiting = await list();
     assert.deepEqual(
       [ids, waiting.map(({ messageId }) => messageId).sort()],
       [["text-6"], ["text-3", "text-4", "text-5"]],
@@ -112,13 +105,15 @@ export const sinceBdd1d3b9: Readonly<Record<string, (shop: Shop) => Promise<void
     const { repairedBody } = await entry({ consumer: "typos" });
     assert.equal(Buffer.from(repairedBody?.payload ?? []).toString(), '{"amount":12}');
   },
-  async "encrypted malformed deliveries, one of which was retried"({ encrypted, inbox }) {
+  async "encrypted malformed deliveries, one of which was retried"({ encrypted, withKeys, consumer }) {
     const seen: string[] = [];
     const note = ({ tenant, producer, id, key }: Message): void =>
       void seen.push([tenant, producer, id, key].join(" "));
     const format = formats.decoded((body) => body.reverse(), formats.rabbitmq());
     const drain = (): Promise<unknown> =>
-      inbox("decoded", { store: encrypted }).work(note, { format, untilDrained: true }).finished;
+      consumer("decoded", { format, formerNames: ["orders"], handler: note }, withKeys).runDue({
+        timeLimitMs: 120_000,
+      });
     await drain();
     assert.deepEqual(seen, ["acme payments retried k"]);
     const admin = createAdmin({ store: encrypted });
@@ -128,10 +123,11 @@ export const sinceBdd1d3b9: Readonly<Record<string, (shop: Shop) => Promise<void
     assert.deepEqual(seen.slice(1), ["acme payments open k"]);
   },
   async "webhooks that were stored because they failed or had to wait"(shop) {
-    assert.deepEqual(await storedWebhooks(shop, "builds", { identity: "github" }), [
-      "failed POST http://shop.test/github?team=7",
-    ]);
-    assert.deepEqual(await storedWebhooks(shop, "invoices", { identity: "stripe", source: "stripe" }), [
+    assert.deepEqual(
+      await storedWebhooks(shop, "builds", { format: "github", formerNames: ["http:github"] }),
+      ["failed POST http://shop.test/github?team=7"],
+    );
+    assert.deepEqual(await storedWebhooks(shop, "invoices", { format: "stripe", formerNames: ["stripe"] }), [
       "evt_second POST http://shop.test/stripe?team=7",
       "evt_third POST http://shop.test/stripe?team=7",
     ]);

@@ -3,22 +3,21 @@ import { createItemReader } from "../../../src/message/formats/read-items.ts";
 import { createAdmin, formats, PermanentError } from "../../../src/index.ts";
 import { decodeAll } from "../../../src/message/formats/undecoded.ts";
 import { sent } from "../../../src/relay.ts";
-import { httpReceiver } from "../../../src/http.ts";
 import { gate } from "../../support/wait.ts";
-import { mended, payment } from "../shop.ts";
+import { mended, payment, type RouteParts } from "../shop.ts";
 import { post } from "../stored-cases.ts";
 import { ann, notNow, reject, type Fill, type Filling } from "../writer/filling.ts";
 import { history, rebuild, textsLimit } from "./cases.ts";
 
 /** Applies what is stored for a consumer. */
-const drain = ({ inbox, book }: Filling, consumer: string): Promise<unknown> =>
-  inbox(consumer).work(book(consumer), { untilDrained: true }).finished;
+const drain = (shop: Filling, consumer: string): Promise<unknown> =>
+  shop.consumer(consumer).runDue({ timeLimitMs: 120_000 });
 
 /** Stores what the cases in this folder look for. */
 export const fill: Fill = {
-  async "cancelled and replaced effects"({ admin, inbox, withOutbox }) {
+  async "cancelled and replaced effects"({ admin, route, withOutbox }) {
     const later = { destination: "reminders", json: "first", delayMs: 86_400_000 };
-    await withOutbox((outbox, client) =>
+    await withOutbox("reminders", (outbox, client) =>
       outbox.sendAll(client, [
         { ...later, id: "cancelled", key: "k" },
         { destination: "reminders", json: "first", id: "behind-cancelled", key: "k" },
@@ -26,10 +25,13 @@ export const fill: Fill = {
         { ...later, id: "by-operator" },
       ]),
     );
-    await inbox("dunning").process(payment("changes"), async (_, { outbox }) => {
+    const handler: RouteParts["handler"] = async (_, { outbox }) => {
       await outbox.cancel({ destination: "reminders", producer: "shop", id: "cancelled" });
-    });
-    await withOutbox((outbox, client) =>
+    };
+    await route("dunning", { handler }, { destinations: { reminders: () => sent() } }).process(
+      payment("changes"),
+    );
+    await withOutbox("reminders", (outbox, client) =>
       outbox.replace(client, { ...later, id: "replaced", json: "second", delayMs: 0 }),
     );
     await admin.cancel(
@@ -48,10 +50,10 @@ export const fill: Fill = {
     );
   },
   async "decisions whose entries were purged, a new name and a replay"(shop) {
-    const { admin, inbox, book, entry } = shop;
+    const { admin, route, book, entry } = shop;
     for (const line of history) {
       const handler = line.id === "good" ? book("ledger") : reject;
-      await inbox("ledger").process(payment(line.id, { payload: JSON.stringify(line) }), handler);
+      await route("ledger", { handler }).process(payment(line.id, { payload: JSON.stringify(line) }));
     }
     await admin.decide("discard", (await entry({ consumer: "ledger", messageId: "fraud" })).id, mended);
     const typo = await entry({ consumer: "ledger", messageId: "typo" });
@@ -62,7 +64,7 @@ export const fill: Fill = {
     await rebuild(shop, "ledger", "ledger-view");
   },
   async "the payload of a repair that was applied"(shop) {
-    await shop.inbox("typos").process(payment("typo"), reject);
+    await shop.route("typos", { handler: reject }).process(payment("typo"));
     await shop.admin.repair(
       (await shop.entry({ consumer: "typos" })).id,
       { payload: '{"amount":12}' },
@@ -70,7 +72,7 @@ export const fill: Fill = {
     );
     await drain(shop, "typos");
   },
-  async "encrypted malformed deliveries, one of which is retried"({ admin, encrypted, inbox }) {
+  async "encrypted malformed deliveries, one of which is retried"({ admin, encrypted, withKeys, route }) {
     const format = formats.decoded(() => {
       throw new PermanentError("The schema is unknown.");
     }, formats.rabbitmq());
@@ -78,24 +80,27 @@ export const fill: Fill = {
       const body = Buffer.from('{"amount":5}').reverse();
       const delivery = { body, properties: { messageId }, channel: "payments", key: "k", tenant: "acme" };
       for (const received of await decodeAll(createItemReader(format).read(delivery)))
-        await inbox("decoded", { store: encrypted }).process(received, reject, { source: "orders" });
+        await route("decoded", { formerNames: ["orders"] }, withKeys).process(received);
     }
     const [first] = (await admin.listQuarantine({ consumer: "decoded" })).map(({ id }) => id).sort();
     await createAdmin({ store: encrypted }).decide("retry", first!, mended);
   },
-  async "webhooks that failed or had to wait"({ inbox, book }) {
-    const options = { verify: false, keepFailed: true } as const;
-    const builds = httpReceiver({ ...options, inbox: inbox("builds"), identity: "github", handler: notNow });
+  async "webhooks that failed or had to wait"({ consumer, route, book }) {
+    const webhook = { verify: false, keepFailed: true } as const;
+    const builds = route("builds", {
+      webhook,
+      format: "github",
+      formerNames: ["http:github"],
+      handler: notNow,
+    });
     const headers = { "x-github-delivery": "failed", "x-github-hook-id": "12" };
     await post(builds, "/github?team=7", { headers });
 
     const [begun, mayEnd] = [gate(), gate()];
-    const invoices = httpReceiver({
-      ...options,
-      inbox: inbox("invoices"),
-      identity: "stripe",
-      source: "stripe",
-      storeAfterMs: 1_000,
+    const invoices = consumer("invoices", {
+      webhook: { ...webhook, storeAfterMs: 1_000 },
+      format: "stripe",
+      formerNames: ["stripe"],
       async handler(message, context) {
         begun.open();
         await mayEnd.opened;
@@ -103,20 +108,20 @@ export const fill: Fill = {
       },
     });
     const send = (id: string): Promise<Response> =>
-      post(invoices, "/stripe?team=7", {
+      post(invoices.route("main"), "/stripe?team=7", {
         body: JSON.stringify({ id, object: "event", type: "paid", data: { object: { id: "in_1" } } }),
       });
-    // A receiver stores a webhook that has to wait only while it has a worker.
-    const work = invoices.work();
+    // A route stores a webhook that has to wait only while it has a worker.
+    const service = await invoices.start({ port: false, signals: false });
     const first = send("evt_first");
     await begun.opened;
     for (const id of ["evt_second", "evt_third"]) assert.equal((await send(id)).status, 202);
-    const stopped = work.stop();
+    const stopped = service.stop();
     mayEnd.open();
     await Promise.all([first, stopped]);
   },
-  async "the schedule of a consumer"({ inbox, book }) {
-    await inbox("nightly").accept(payment("report"));
-    await inbox("nightly").work(book("nightly"), { once: true, everyMs: 6 * 3_600_000 }).finished;
+  async "the schedule of a consumer"({ consumer, route }) {
+    await route("nightly").accept(payment("report"));
+    await consumer("nightly").runDue({ timeLimitMs: 120_000, everyMs: 6 * 3_600_000 });
   },
 };

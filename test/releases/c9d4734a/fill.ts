@@ -31,8 +31,10 @@ export const fill: Fill = {
       3,
     );
   },
-  async "the file and line of an encrypted error"({ inbox, encrypted }) {
-    await inbox("places", { store: encrypted, retry: { maxAttempts: 1 } }).process(payment("thrown"), notNow);
+  async "the file and line of an encrypted error"({ route, withKeys }) {
+    await route("places", { handler: notNow, retry: { maxAttempts: 1 } }, withKeys).process(
+      payment("thrown"),
+    );
   },
   async "webhooks that were overtaken by another type, and by their own"(shop) {
     await using counter = openCounter(shop, (message, context) => {

@@ -26,11 +26,12 @@ export const fill: Fill = {
     await open.relay();
     const acme = { destination: "expiries", tenant: "acme" };
     await shop.withOutbox(
+      "expiries",
       async (outbox, client) => {
         await outbox.cancel(client, { ...acme, id: "cancelled" });
         await outbox.replace(client, { ...acme, id: "replaced", json: {} });
       },
-      { producer: "expiries" },
+      { outbox: { producer: "expiries" } },
     );
   },
   async "an effect that was cancelled in the hand of a relay that has died"(shop) {

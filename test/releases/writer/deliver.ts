@@ -1,12 +1,13 @@
-import { createMessage, type Inbox, type MessageHandler, type Source } from "../../../src/index.ts";
+import { createMessage, type MessageHandler, type Source } from "../../../src/index.ts";
 import { until } from "../../support/wait.ts";
-import type { payment } from "../shop.ts";
+import type { Options, payment, Shop } from "../shop.ts";
 
 interface Delivering {
-  /** The name of the source. */
+  /** The name of the source, under which the route stores its messages. */
   readonly from: string;
   readonly messages: readonly ReturnType<typeof payment>[];
   readonly handler: MessageHandler;
+  readonly options?: Options;
   /** What else to wait for. */
   readonly isDone?: () => Promise<boolean>;
 }
@@ -14,7 +15,11 @@ interface Delivering {
 const done = (): Promise<void> => Promise.resolve();
 
 /** Runs a queue that delivers each message once, until the inbox has acknowledged them all. */
-export async function deliver(inbox: Inbox, { from, messages, handler, isDone }: Delivering): Promise<void> {
+export async function deliver(
+  shop: Shop,
+  consumer: string,
+  { from, messages, handler, options, isDone }: Delivering,
+): Promise<void> {
   let acknowledged = 0;
   const queue: Source = {
     name: from,
@@ -29,7 +34,7 @@ export async function deliver(inbox: Inbox, { from, messages, handler, isDone }:
     stop: done,
     close: done,
   };
-  const run = inbox.run(queue, handler);
+  const run = await shop.route(consumer, { handler, formerNames: [from] }, options).run(() => queue);
   await until(async () => acknowledged === messages.length && (await (isDone?.() ?? true))).finally(() =>
     run.stop(),
   );

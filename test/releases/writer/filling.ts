@@ -1,10 +1,8 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type pg from "pg";
-import { createOutbox, quarantine, type Outbox } from "../../../src/index.ts";
-import { createRelay, type RelayOptions } from "../../../src/relay.ts";
-import { until } from "../../support/wait.ts";
-import { openShop, type Shop } from "../shop.ts";
+import { quarantine, sent, type ConsumerOutbox } from "../../../src/index.ts";
+import { openShop, type Options, type Shop } from "../shop.ts";
 
 /** Where a dump is made. */
 export interface Workplace {
@@ -20,15 +18,11 @@ export interface Filling extends Shop {
   readonly folder: string;
   /** Runs the command `inbox`, and returns its exit code or the signal that ended it. */
   readonly command: (...args: string[]) => Promise<number | string>;
-  /** Commits what `work` does with the outbox of a producer. */
+  /** Commits what `work` does with the outbox of a consumer that has this destination. */
   readonly withOutbox: (
-    work: (outbox: Outbox, client: pg.PoolClient) => Promise<unknown>,
-    options?: { readonly producer?: string; readonly store?: Shop["store"] },
-  ) => Promise<void>;
-  /** Runs a relay until `isDone` holds. */
-  readonly relayUntil: (
-    destinations: RelayOptions["destinations"],
-    isDone: () => Promise<boolean>,
+    destination: string,
+    work: (outbox: ConsumerOutbox, client: pg.PoolClient) => Promise<unknown>,
+    options?: Options,
   ) => Promise<void>;
 }
 
@@ -67,20 +61,18 @@ export function openFilling(pool: pg.Pool, { url, folder, program }: Workplace):
       const [code, signal] = (await once(child, "exit")) as [number | null, string];
       return code ?? signal;
     },
-    async withOutbox(work, { producer = "shop", store = shop.store } = {}) {
+    async withOutbox(destination, work, options) {
       const client = await pool.connect();
       try {
         await client.query("begin");
-        await work(createOutbox({ store, producer }), client);
+        await work(
+          shop.declare("shop", { ...options, destinations: { [destination]: () => sent() } }).outbox,
+          client,
+        );
         await client.query("commit");
       } finally {
         client.release(true);
       }
-    },
-    async relayUntil(destinations, isDone) {
-      const relay = createRelay({ store: shop.store, destinations });
-      await relay.start();
-      await until(isDone).finally(() => relay.stop());
     },
   };
 }

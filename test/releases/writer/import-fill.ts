@@ -1,5 +1,5 @@
-import { existsSync, realpathSync } from "node:fs";
-import { basename, join, relative, resolve } from "node:path";
+import { realpathSync } from "node:fs";
+import { join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
 import { forNode } from "../../../scripts/bundle.ts";
@@ -9,23 +9,13 @@ import type * as fill from "./fill-database.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 
-/** Up to 0.9.0, some entry points and the reader of deliveries were in other folders. */
-function fileIn(folder: string, file: string): string {
-  if (existsSync(join(folder, file))) return join(folder, file);
-  const name = basename(file, ".ts");
-  const former = ["webhooks", "brokers", `brokers/${name}`, name].map((place) =>
-    join(folder, "src", place, `${name}.ts`),
-  );
-  return former.find((path) => existsSync(path)) ?? join(folder, file);
-}
-
 /** Redirects each import of the working tree's `src` to the same file in `folder`. */
 const sourceFrom = (folder: string): Plugin => ({
   name: "released-source",
   setup: ({ onResolve }) =>
     onResolve({ filter: /^\..*\/src\// }, ({ path, resolveDir }) => {
       const file = relative(root, resolve(resolveDir, path));
-      return file.startsWith("src/") ? { path: fileIn(folder, file) } : undefined;
+      return file.startsWith("src/") ? { path: join(folder, file) } : undefined;
     }),
 });
 
