@@ -17,7 +17,7 @@ export const replayListCommand = (io: Io): Command =>
     .option("--limit <n>", "the maximum number of lines to print", wholeNumber(1, 10_000), 100)
     .action((options: Options) =>
       withStore(io, options, async ({ store }) => {
-        const rows = await listReplays(store, options);
+        const rows = await listReplays(store, { consumer: options.consumer, limit: options.limit });
         printRows(io, rows, { json: options.json, none: "There are no replays yet.", cells });
       }),
     );
