@@ -7,6 +7,7 @@ import type { Message } from "../../../src/index.ts";
 import type { Effect } from "../../../src/relay.ts";
 import { groupBy } from "../../../src/util/group-by.ts";
 import { chunksOf } from "../../../src/util/in-parallel.ts";
+import type { ForSource } from "../../../src/replay.ts";
 import type { Library } from "../../turns/library.ts";
 import { poolSize, typeOf, type Event } from "../job.ts";
 import { doneNow, job, serve, work, type Done } from "./work.ts";
@@ -74,11 +75,11 @@ function wayIn(): object {
     return { webhook: github({ verify: false, keyPath: "/key", ...(job.hasTenants && { principal }) }) };
   if (job.source === undefined) return {};
   const { addresses, name } = job.source;
-  const fromKafka = (route: object): unknown => {
+  const fromKafka = (route: ForSource): unknown => {
     const client = kafkajs(Kafka, { brokers: addresses, logLevel: logLevel.NOTHING });
     return kafka({ ...route, client, topics: [name], groupId: name });
   };
-  const fromRabbitmq = (route: object): unknown =>
+  const fromRabbitmq = (route: ForSource): unknown =>
     rabbitmq({
       ...route,
       client: () => connect(addresses[0]!),

@@ -63,8 +63,9 @@ export const fill: Fill = {
     await stall.close();
     await admin.resume(paused, mended);
   },
-  async "a killed replay"({ folder, command }) {
-    writeFileSync(join(folder, "view.mjs"), 'export default () => process.kill(process.pid, "SIGKILL");');
+  async "a killed replay"({ folder, command, writeConsumer }) {
+    const sales = '{ format: "cloudevents", handler: () => process.kill(process.pid, "SIGKILL") }';
+    writeConsumer("view.mjs", `name: "stall-view@1", routes: { sales: ${sales} }`);
     writeFileSync(
       join(folder, "sales.ndjson"),
       '{"specversion":"1.0","id":"sale","source":"shop","type":"sold"}\n',

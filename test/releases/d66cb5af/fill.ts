@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { ann, type Fill } from "../writer/filling.ts";
 import { openPlatform, openTills } from "./platform.ts";
 
@@ -37,11 +35,11 @@ export const fill: Fill = {
   async "an effect that was cancelled in the hand of a relay that has died"(shop) {
     await using open = openPlatform(shop, "held");
     await open.order("acme", "held");
-    writeFileSync(
-      join(shop.folder, "dying.mjs"),
-      'export const destinations = { held: () => process.kill(process.pid, "SIGKILL") };',
+    shop.writeConsumer(
+      "dying.mjs",
+      'name: "dying", destinations: { held: () => process.kill(process.pid, "SIGKILL") }',
     );
-    assert.equal(await shop.command("relay", "--config", "dying.mjs"), "SIGKILL");
+    assert.equal(await shop.command("relay", "--module", "dying.mjs"), "SIGKILL");
     await shop.admin.cancel(
       { destination: "held", tenant: "acme", producer: "held", id: "held" },
       ann("too late"),

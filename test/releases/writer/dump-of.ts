@@ -16,7 +16,12 @@ const temporaryFolders = new RegExp(`${realpathSync(tmpdir())}/inbox-release-\\w
 /** Lets a release fill a new database, and returns the dump. */
 export async function dumpOf(commit: Released): Promise<string> {
   const { fillDatabase } = await importFill(commit);
-  const program = await buildReleased(commit, ["src/cli/main.ts"]);
+  const program = await buildReleased(commit, [
+    "src/index.ts",
+    "src/cli/program.ts",
+    "src/cli/io.ts",
+    "src/cli/output/redact.ts",
+  ]);
   const server = await startTestServer({ timezone: "UTC" }, "trust", major);
   const folder = mkdtempSync(join(tmpdir(), "inbox-release-"));
   try {
