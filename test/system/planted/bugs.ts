@@ -51,7 +51,7 @@ export const bugs: readonly Bug[] = [
   {
     name: "split-out-of-order",
     harm: "When a shared transaction fails, later messages of a key are applied before the one that failed.",
-    file: "src/inbox/failure/split.ts",
+    file: "src/inbox/batch-parts.ts",
     right: "[atFault], batch.slice(at + 1)]",
     wrong: "batch.slice(at + 1), [atFault]]",
   },
