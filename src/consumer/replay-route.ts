@@ -4,7 +4,6 @@ import { showValue } from "../message/show-value.ts";
 import type { ReplayHandler } from "../operate/replay/handler-effects.ts";
 import { planReplay, type ReplayPlan } from "../operate/replay/plan-replay.ts";
 import { replayTarget } from "../operate/replay/policy.ts";
-import type { ReplayBasis } from "../operate/replay/replay-basis.ts";
 import { ReplayCounter } from "../operate/replay/replay-counts.ts";
 import type { ReplaySource } from "../operate/replay/replay-source.ts";
 import { replay, type Replay, type ReplayOptions } from "../operate/replay/replay.ts";
@@ -85,7 +84,6 @@ const commonRules: OptionRules<Omit<RouteReplayPlanOptions, "onWarning">> = {
 /** What `planReplay` and `replay` need, taken from the route. */
 export interface OpenReplay {
   readonly options: Omit<ReplayOptions, "by" | "why">;
-  readonly basis: ReplayBasis;
   readonly warn: (text: string) => void;
   /** Where it stops reading, if its source is the history. */
   readonly until: Date | undefined;
@@ -148,7 +146,6 @@ export async function openReplay(
       allowMissingSchema,
       allowMissingTenant: given.allowMissingTenant,
     },
-    basis: { home, allowDoubts, allowMissingSchema },
     warn,
     until: source.until,
   };

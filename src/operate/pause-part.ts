@@ -7,15 +7,8 @@ import type { StoreCore } from "../store/connection.ts";
 import { findSchemas } from "../store/many-schemas/find-schemas.ts";
 import { homeOf } from "../store/many-schemas/home.ts";
 import { inTime } from "../store/many-schemas/in-time.ts";
-import {
-  countOlderProcesses,
-  isSamePart,
-  listPausedParts,
-  partName,
-  type Pausable,
-} from "../store/queue/part-pauses.ts";
+import { isSamePart, listPausedParts, partName, type Pausable } from "../store/queue/part-pauses.ts";
 import { listPaused } from "../store/queue/pauses.ts";
-import { queueOf } from "../store/queue/queue-name.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { readRouteNames, routesThatTurnAway } from "../store/queue/route-names.ts";
 
@@ -78,24 +71,6 @@ export async function findPart(
       : `There are: ${listOf(known.map((one) => one[kind]))}.`;
   const of = consumer === undefined ? "" : ` of ${showValue(consumer)}`;
   throw invalidOption(`No ${kind} ${showValue(given[kind])}${of} is known here. ${others}`);
-}
-
-/** A warning if running processes will not obey the pause of a part. */
-export async function olderProcessesText(store: StoreCore, part: Pausable): Promise<string | undefined> {
-  let count = await countOlderProcesses(store, queueOf(part)!);
-  // A relay over many schemas is only seen in those where it has work.
-  if (count === 0)
-    for await (const other of otherSchemas(store)) {
-      count = await countOlderProcesses(other, queueOf(part)!)
-        .then(async (found) => (found > 0 && (await homeOf(other)) !== undefined ? found : 0))
-        .catch(() => 0);
-      if (count > 0) break;
-    }
-  if (count === 0) return undefined;
-  const [who, them] =
-    count === 1 ? ["1 running process has", "it"] : [`${count} running processes have`, "them"];
-  const work = part.route === undefined ? "sending to the destination" : "handling the route's messages";
-  return `${who} an earlier release than 0.7.0, and will not obey this pause. Stop or upgrade ${them}, or ${them === "it" ? "it goes" : "they go"} on ${work}.`;
 }
 
 /** A warning if the pause of a consumer or a route makes routes turn requests away. */

@@ -18,7 +18,6 @@ import { recall } from "./memory.ts";
 import { watchSchemas } from "./missing-schema.ts";
 import { watchTenants } from "./missing-tenant.ts";
 import { replayTarget, type ReplayPolicy, type ReplayTarget } from "./policy.ts";
-import type { ReplayBasis } from "./replay-basis.ts";
 import { openForPlan, type ReplaySource } from "./replay-source.ts";
 import { survey } from "./survey.ts";
 import { hasPayload } from "../../message/same-payload.ts";
@@ -102,8 +101,8 @@ export interface ReplayPlanOptions {
  * Reads a source and the ledger, and tells what a replay would do. Writes nothing. Rejects with `replay-refused` if the replay would be
  * refused, and with `source-failed` if the source cannot be read.
  */
-export async function planReplay(options: ReplayPlanOptions, basis?: ReplayBasis): Promise<ReplayPlan> {
-  const { store, source, home, onWarning, allowDoubts, allowMissingSchema } = { ...options, ...basis };
+export async function planReplay(options: ReplayPlanOptions): Promise<ReplayPlan> {
+  const { store, source, home, onWarning, allowDoubts, allowMissingSchema } = options;
   const target = replayTarget(options.policy);
   const { choose, warnings, doubt } = await recall(store, target, { home });
   const tenants = options.allowMissingTenant === true ? undefined : await watchTenants(store, target.of);

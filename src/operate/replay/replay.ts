@@ -4,7 +4,7 @@ import { createEngine } from "../../inbox/route-engine.ts";
 import type { EngineOptions } from "../../inbox/options.ts";
 import type { Run, RunOptions } from "../../inbox/run/run.ts";
 import { quarantine } from "../../inbox/handler.ts";
-import { aroundFrom, type Around } from "../../inbox/handlers/around.ts";
+import type { Around } from "../../inbox/handlers/around.ts";
 import { fingerprintMode, type Fingerprint } from "../../message/fingerprint.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Message } from "../../message/message.ts";
@@ -33,7 +33,6 @@ import { recall } from "./memory.ts";
 import { paced } from "./paced.ts";
 import { planReplay, type ReplayPlanOptions } from "./plan-replay.ts";
 import { replayTarget, type ReplayTarget } from "./policy.ts";
-import type { ReplayBasis } from "./replay-basis.ts";
 import { ReplayCounter, type ReplayCounts } from "./replay-counts.ts";
 import { wrappedSource } from "./wrapped-source.ts";
 
@@ -79,7 +78,6 @@ export interface Replay extends AsyncDisposable {
 
 /** What a caller adds to a replay's options. */
 export interface ReplayCaller {
-  readonly basis?: ReplayBasis;
   /** Whether the caller has just made a plan, which has checked the source. */
   readonly isPlanned?: boolean | undefined;
   /** The command that finishes this run. The doctor prints it if the run does not reach its end. */
@@ -94,13 +92,11 @@ const noteEveryMs = 1_000;
  * without a policy, and `decision-needs` without who and why. `finished` rejects with `replay-refused`, `effect-refused`, `consumer-retired`
  * or `source-failed`.
  */
-export function replay(given: ReplayOptions, caller: ReplayCaller = {}): Replay {
-  const options = { ...given, ...caller.basis };
+export function replay(options: ReplayOptions, caller: ReplayCaller = {}): Replay {
   const { store, source, home, messagesPerSecond } = options;
   const target = replayTarget(options.policy);
   const decider = checkedDecider(options);
   const handlerVersion = options.inbox.handlerVersion ?? "1";
-  const around = aroundFrom(options.inbox.around);
   const counter = new ReplayCounter();
   let refused: InboxError | undefined;
   let run: Run | undefined;
@@ -172,7 +168,7 @@ export function replay(given: ReplayOptions, caller: ReplayCaller = {}): Replay 
     const { id } = started;
     const resumes = options.fromStart === true ? undefined : started.resumes;
     const stopNotes = startNotes(() => noteReplay(store, id, counts()));
-    const guard = effects === "send" ? undefined : guardEffects(target, watch, around);
+    const guard = effects === "send" ? undefined : guardEffects(target, watch, options.inbox.around);
     try {
       await runToEnd(resumes !== undefined, guard).finally(() => guard?.close());
       await rememberReplayed(store, consumer);

@@ -1,6 +1,5 @@
 import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
-import { isLiveSchedule } from "../workers/schedule.ts";
 import { destinationPausedSql, isAboutPart, routeDecided } from "./pauses.ts";
 import { destinationQueue, queueColumns, queueOf } from "./queue-name.ts";
 import { readRouteNames } from "./route-names.ts";
@@ -89,15 +88,3 @@ export async function recordPartPause(
   await transaction(store, (connection) => insertDecision(connection, decider, decision));
   return true;
 }
-
-/** A scan of a small table. A relay has its release in the row `>`, and a schedule in its report. */
-const olderSql = `
-select count(distinct w.id)::int as count from inbox.worker w
-  left join inbox.worker p on p.id = w.id and p.source = '' and (p.queue = '>' or not starts_with(p.queue, '>'))
- where w.queue = $1::text
-   and (w.source = '' and w.closed_at is null and w.lease_until > statement_timestamp() and p.id is not null or ${isLiveSchedule("w")})
-   and coalesce(p.release, w.report ->> 'release', '0.0.') ~ '^0[.][0-6][.]'`;
-
-/** Counts the running processes and schedules of a queue that have a release before 0.7.0. They do not know that a part can be paused. */
-export const countOlderProcesses = async (store: StoreCore, queue: string): Promise<number> =>
-  (await query<{ readonly count: number }>(store, olderSql, [queue]))[0]!.count;
