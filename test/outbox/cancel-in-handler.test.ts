@@ -1,11 +1,20 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
-import { postgres, type HandlerContext, type MessageHandler } from "../../src/index.ts";
+import {
+  defineConsumer,
+  formats,
+  postgres,
+  sent,
+  type HandlerContext,
+  type MessageHandler,
+} from "../../src/index.ts";
+import { replay } from "../../src/replay.ts";
+import { keepLog } from "../support/log.ts";
 import { batch } from "../support/route.ts";
 import { requestedEffects } from "../../src/testing/requested-effects.ts";
 import { message, testInbox } from "../inbox/support.ts";
-import { payments, testReplay } from "../operate/replay/support.ts";
+import { payments, testReplay, why } from "../operate/replay/support.ts";
 
 const mail = (id: string, payload = "first") => ({
   destination: "mail",
@@ -138,10 +147,21 @@ test("a version that lags does not put an older replacement back", async (t) => 
 });
 
 test("a replay that sends no effects takes none back", async (t) => {
-  const { inbox, lines, replay, store } = await testReplay(t);
+  const { inbox, lines, pool, schema, store } = await testReplay(t);
   await inbox.process(message("invoice"), (_, { outbox }) => void outbox.send(mail("a")));
+  await using accounting = defineConsumer({
+    name: "accounting",
+    pool,
+    schema,
+    logger: keepLog().logger,
+    routes: { events: { format: formats.json({ producer: "shop", idPath: "/id" }), handler() {} } },
+    destinations: { mail: () => sent() },
+  });
   const run = (consumer: string, effects?: "drop") =>
     replay({
+      ...why,
+      consumer: accounting,
+      route: "events",
       policy: { kind: "rebuild", of: "accounting", consumer, effects },
       source: lines("log.ndjson", payments(1)),
       handler: (_, { outbox }) => outbox.cancel({ ...target("a"), producer: "accounting" }),

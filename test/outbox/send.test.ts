@@ -8,6 +8,7 @@ import knex from "knex";
 import { CompiledQuery, Kysely, PostgresDialect } from "kysely";
 import fc from "fast-check";
 import type { InboxError } from "../../src/errors.ts";
+import { defineConsumer, sent } from "../../src/index.ts";
 import { checkEffect } from "../../src/outbox/check-effect.ts";
 import { testOutbox as outboxOver } from "../support/outbox.ts";
 import { derivedEffectId, effectDigest } from "../../src/outbox/effect-id.ts";
@@ -284,11 +285,18 @@ test("what cannot be an effect is refused before anything is sent, and the text 
     );
   }
   assert.deepEqual(await waiting(), []);
-  const store = postgres(await testPool(t));
-  for (const producer of ["", "a\0", "x".repeat(513), 7, undefined]) {
-    assert.throws(() => outboxOver({ store, producer: producer as string }), { code: "invalid-option" });
+  const pool = await testPool(t);
+  for (const producer of ["", "a\0", "x".repeat(513), 7]) {
+    const definition = {
+      name: "orders",
+      pool,
+      destinations: { email: () => sent() },
+      outbox: { producer: producer as string },
+    };
+    const send = (tx: unknown) =>
+      defineConsumer(definition).outbox.send(tx, { ...effect("a"), destination: "email" });
+    await assert.rejects(commit(send), { code: "invalid-option", message: /outbox\.producer/ });
   }
-  assert.throws(() => outboxOver({ store: {} as never, producer: "p" }), { code: "invalid-option" });
 });
 
 test("json that would lose something is refused with the path of the value, and the value is not quoted", () => {

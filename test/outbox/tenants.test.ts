@@ -148,7 +148,7 @@ test("the log says if an unknown effect exists under another tenant or producer"
   assert.equal(await inTransaction(pool, (tx) => outbox.cancel(tx, mail("never requested"))), "unknown");
   assert.equal(own.logged.length, 0);
   assert.equal(await inTransaction(pool, (tx) => outbox.replace(tx, mail("r"))), "unknown");
-  assert.equal(await handle(inbox, "a", (outbox) => outbox.cancel(mail("r"))), "unknown");
+  assert.equal(await handle(inbox, "b", (outbox) => outbox.cancel(mail("r"))), "unknown");
   for (const lines of [own.logged, logged])
     assert.match(
       lines.join("\n"),

@@ -12,12 +12,12 @@ test("a misspelt option of a relay, a destination, a webhook or a service throws
   const { pool, schema, store, commit } = await testOutbox(t);
   const define = (more: object): Consumer =>
     defineConsumer({ name: "orders", pool, schema, destinations: { there: deliver }, ...more } as never);
-  const destination = (more: object) => define({ destinations: { there: { deliver, ...more } } });
   const webhook = (more: object) =>
     define({ routes: { hook: { format: "stripe", webhook: { verify: false, ...more }, handler() {} } } });
   const quietly = { port: false, signals: false } as const;
   const start = async (consumer: Consumer, more = {}) =>
     (await consumer.start({ ...quietly, ...more })).stop();
+  const destination = (more: object) => start(define({ destinations: { there: { deliver, ...more } } }));
   const misspelt: Record<string, () => unknown> = {
     concurrency: () => destination({ concurency: 2 }),
     perMs: () => destination({ rateLimit: { max: 1, perMS: 2_000 } }),
@@ -30,7 +30,8 @@ test("a misspelt option of a relay, a destination, a webhook or a service throws
     domain: () => webhook({ as4: { domian: "shop.example" } }),
     drainMs: () => start(define({}), { drain: 1 }),
     everyMs: () => define({}).runDue({ timeLimitMs: 1_000, every: 1 } as never),
-    producer: () => define({ outbox: { produser: "shop" } }),
+    producer: () =>
+      commit((tx) => define({ outbox: { produser: "shop" } }).outbox.send(tx, effect("a") as never)),
     tenant: () => commit((tx) => define({}).outbox.cancel(tx, { ...effect("a"), tennant: "t" } as never)),
   };
   for (const [name, call] of Object.entries(misspelt))

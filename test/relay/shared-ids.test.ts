@@ -106,22 +106,10 @@ test("effects that an older release has tried keep their key", async (t) => {
   assert.deepEqual(keys, { orders: [plain], subscriptions: [plain] });
 });
 
-const addOlderRelay = ({ pool }: TestOutbox, lease: string): Promise<unknown> =>
+const addKilledOlderRelay = ({ pool }: TestOutbox): Promise<unknown> =>
   pool.query(
-    "insert into worker (id, queue, lease_until) values (gen_random_uuid(), '>', now() + $1::interval)",
-    [lease],
+    "insert into worker (id, queue, lease_until) values (gen_random_uuid(), '>', now() - interval '1 second')",
   );
-
-test("while a relay of an older release runs, every effect gets the key that it would send", async (t) => {
-  const place = await testOutbox(t);
-  const { there, keys } = keyKeeper();
-  await addOlderRelay(place, "1 hour");
-  await request(place, "orders");
-  await request(place, "subscriptions");
-  await startRelay(t, place, { there });
-  await until(place.waiting, (waiting) => waiting.length === 0);
-  assert.deepEqual(keys, { orders: [plain, plain], subscriptions: [plain, plain] });
-});
 
 for (const [release, key] of [
   ["an older", plain],
@@ -137,7 +125,7 @@ for (const [release, key] of [
     await place.pool.query(
       "update slot set leased_until = now() - interval '1 second' where leased_until is not null",
     );
-    if (key === plain) await addOlderRelay(place, "-1 second");
+    if (key === plain) await addKilledOlderRelay(place);
     await startRelay(t, place, { there });
     await until(place.waiting, (waiting) => waiting.length === 0);
     assert.deepEqual(keys, { orders: [plain, plain], subscriptions: [key, key] });

@@ -29,7 +29,7 @@ test("a webhook that GitHub sends once is kept when it fails, and applied once",
   assert.equal((await send(push)).status, 202);
   await until(() => work.stats().outcomes.applied === 1);
   assert.equal(work.stats().outcomes.stored, 1, "the second 500 was rolled back");
-  assert.equal((await send(push)).status, 204);
+  assert.equal((await send(push)).status, 200, "the response of the worker's attempt was stored");
   assert.deepEqual(await effects(), { d1: 1 });
 });
 
@@ -38,7 +38,7 @@ test("without a worker it is kept too, GitHub sees the failure, and a redelivery
   assert.equal((await send(push)).status, 500);
   assert.equal(await createAdmin({ store }).countWaiting(), 1);
   assert.match(logged.join(), /waits for the consumer's start or runDue/);
-  await until(async () => (await send(push)).status === 204);
+  await until(async () => (await send(push)).status === 200);
   assert.deepEqual(await effects(), { d1: 1 });
 });
 
