@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import type pg from "pg";
-import { createInbox, PermanentError, type Finding } from "../../src/index.ts";
+import { PermanentError, type Finding } from "../../src/index.ts";
 import { Alarm } from "../../src/doctor/alarm.ts";
 import { findingOf } from "../../src/doctor/doctor.ts";
 import { createLog } from "../../src/observe/log.ts";
@@ -20,6 +20,7 @@ import { consumer, put, putMany, testStore } from "../operate/quarantine/support
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { letTimePass } from "./time-passes.ts";
 import { keepLog } from "../support/log.ts";
+import { TestRoute } from "../support/route.ts";
 
 /** Makes a time that is remembered of each problem a time long ago. */
 const longAgo = (pool: pg.Pool, name: "since" | "seenAt"): Promise<unknown> =>
@@ -132,7 +133,7 @@ test("errors that quote a name are told once, and hide no other error", async (t
 
 test("short outages are not told: a stopped consumer has to be away for a while", async (t) => {
   const { store, pool } = await testStore(t);
-  const inbox = createInbox({ store, consumer });
+  const inbox = new TestRoute({ store, consumer });
   const { told, onProblem } = keepTold();
   const alarm = new Alarm({ store, onProblem, log: createLog(keepLog().logger) });
   await inbox.accept({ producer: "shop", id: "1", payload: "{}" });
@@ -174,7 +175,7 @@ test("onProblem of an inbox and of a relay hears what went wrong, before the run
   const { told, onProblem } = keepTold();
   const { logger } = keepLog();
   const shared = { store, logger, onProblem };
-  const inbox = createInbox({ ...shared, consumer });
+  const inbox = new TestRoute({ ...shared, consumer });
   const message = { producer: "shop", id: "1", payload: "secret-payload" };
   await inbox.run(listSource([message]), ({ id }, { outbox }) => {
     outbox.send({ destination: "there", id, payload: "secret-payload" });
@@ -196,7 +197,7 @@ test("onProblem of an inbox and of a relay hears what went wrong, before the run
   assert.ok(told[1]!.problem.startsWith('There are new effects for "there" in quarantine'), told[1]!.problem);
   assert.ok(!JSON.stringify(told).includes("secret"));
   assert.throws(
-    () => createInbox({ ...shared, consumer, onProblem: "x" as never }),
+    () => new TestRoute({ ...shared, consumer, onProblem: "x" as never }),
     /onProblem must be a function/,
   );
 });

@@ -3,7 +3,6 @@ import { randomUUID } from "node:crypto";
 import { test, type TestContext } from "node:test";
 import pg from "pg";
 import {
-  createInbox,
   defineConsumer,
   doctor,
   migrate,
@@ -33,6 +32,7 @@ import { requireOrSkip } from "../support/require-or-skip.ts";
 import { gate, until } from "../support/wait.ts";
 import { recordPartPause } from "../../src/store/queue/part-pauses.ts";
 import { recordPause } from "../../src/store/queue/pauses.ts";
+import { TestRoute } from "../support/route.ts";
 
 interface Given extends TestDatabase {
   readonly t: TestContext;
@@ -69,7 +69,7 @@ async function requestEffect({ store, pool }: Pick<Given, "store" | "pool">): Pr
 }
 
 async function waitBesideWorker({ store, pool }: Given): Promise<void> {
-  await createInbox({ store, consumer }).accept(message("1"));
+  await new TestRoute({ store, consumer }).accept(message("1"));
   await pool.query(
     "insert into worker (id, queue, lease_until) values (gen_random_uuid(), $1, now() + interval '1 hour')",
     [consumer],
@@ -148,13 +148,14 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
        values ('compensate', 'accounting#fix', 'accounting', 'file:/old', 'refuse', '1', 'ann', 'rounding', now() - interval '1 hour')`,
     )),
   "handler-missing": async ({ store, pool }) => {
-    await createInbox({ store, consumer }).accept(message("1"), { source: "refunds" });
+    await new TestRoute({ store, consumer, route: "refunds" }).accept(message("1"));
     await pool.query(
       "insert into worker (id, queue, lease_until, report) values (gen_random_uuid(), $1, now() + interval '1 hour', $2)",
       [consumer, { owns: ["payments"], takes: ["payments"] }],
     );
   },
-  "consumer-stopped": async ({ store }) => void (await createInbox({ store, consumer }).accept(message("1"))),
+  "consumer-stopped": async ({ store }) =>
+    void (await new TestRoute({ store, consumer }).accept(message("1"))),
   "relay-stopped": requestEffect,
   "destination-paused": async (given) => {
     await requestEffect(given);
@@ -176,7 +177,7 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
     return { also: ["destination-paused"] };
   },
   "sender-must-retry": async ({ store }) =>
-    void (await createInbox({ store, consumer, logger: keepLog().logger }).process(message("1"), () =>
+    void (await new TestRoute({ store, consumer, logger: keepLog().logger }).process(message("1"), () =>
       assert.fail("no rate"),
     )),
   "keeps-failing": async (given) => {
@@ -319,7 +320,7 @@ test("the doctor finds each planted fault, and nothing else", async (t) => {
       await installInbox(database);
       const { pool, schema } = database;
       const store = postgres(pool, { schema });
-      const inbox = createInbox({ store, consumer });
+      const inbox = new TestRoute({ store, consumer });
       const run = (...args: string[]) =>
         runHere(["doctor", "--schema", schema, ...args], { env: { DATABASE_URL: url } });
       await inbox.process(message("1"), () => undefined);

@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import type pg from "pg";
-import { createInbox, doctor } from "../../src/index.ts";
+import { doctor } from "../../src/index.ts";
 import { mikroOrm } from "../../src/orm/mikro-orm.ts";
 import { functionNames, viewNames } from "../../src/store/doctor/lost-definitions.ts";
 import { runHere } from "../cli/in-process.ts";
 import { message, shop } from "../consumer/support.ts";
+import { TestRoute } from "../support/route.ts";
 
 test("the doctor names lost views and functions, and the guide's query brings them back", async (t) => {
   const { pool, url, store } = await shop(t);
@@ -36,7 +37,7 @@ test("the doctor names lost views and functions, and the guide's query brings th
   assert.match(await said(), /has lost views or functions/);
   await pool.query(copied.flatMap(({ rows }) => rows.flatMap((row) => Object.values(row))).join("\n"));
   await doctor(store);
-  const { outcome } = await createInbox({ store, consumer: "shop" }).process(message("1"), () => undefined);
+  const { outcome } = await new TestRoute({ store, consumer: "shop" }).process(message("1"), () => undefined);
   assert.equal(outcome, "applied");
 });
 

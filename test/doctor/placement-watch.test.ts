@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { createInbox, doctor, type Store } from "../../src/index.ts";
+import { doctor, type Store } from "../../src/index.ts";
 import { keepLog } from "../support/log.ts";
 import { inboxDatabase, testSchema } from "../support/postgres.ts";
 import { until } from "../support/wait.ts";
 import { storeOnFakeCitus } from "./fake-citus.ts";
+import { TestRoute } from "../support/route.ts";
 
 async function prepare(t: TestContext) {
   const database = await inboxDatabase(t);
@@ -40,7 +41,7 @@ test("a process says at its start what to do about an unsafe placement, and heal
   const { given, account } = await prepare(t);
   const store = await storeOnFakeCitus(given, { onWorker: [account] });
   const { logger, logged } = keepLog();
-  const work = createInbox({ store, consumer: "accounting", logger }).work(() => undefined);
+  const work = new TestRoute({ store, consumer: "accounting", logger }).work(() => undefined);
   const placement = await until(() => work.health().placement ?? "");
   assert.equal(work.health().status, "ok");
   await work.stop();

@@ -1,17 +1,7 @@
 import assert from "node:assert/strict";
-import { Readable } from "node:stream";
 import { test, type TestContext } from "node:test";
 import { StuckWatch } from "../../src/doctor/stuck-watch.ts";
-import {
-  createAdmin,
-  createInbox,
-  formats,
-  idempotent,
-  ids,
-  ndjson,
-  quarantine,
-  retryIn,
-} from "../../src/index.ts";
+import { createAdmin, idempotent, ids, quarantine, retryIn } from "../../src/index.ts";
 import { createLog } from "../../src/observe/log.ts";
 import { reportProgress } from "../../src/store/sources/progress.ts";
 import { listFailing } from "../../src/store/stuck/failing.ts";
@@ -21,6 +11,8 @@ import { memoryBroker } from "../inbox/many-schemas/support.ts";
 import { testStore } from "../operate/quarantine/support.ts";
 import { gate, until } from "../support/wait.ts";
 import { letTimePass } from "./time-passes.ts";
+import { TestRoute } from "../support/route.ts";
+import { changeRoutes } from "../../src/store/queue/routes.ts";
 
 const consumer = "billing";
 const decider = { by: "ann", why: "a test" };
@@ -29,7 +21,7 @@ const message = (id: string, key?: string) => ({ producer: "shop", id, key, payl
 async function setUp(t: TestContext) {
   const { store, pool } = await testStore(t);
   const { logger } = keepLog();
-  const inbox = createInbox({
+  const inbox = new TestRoute({
     store,
     consumer,
     logger,
@@ -86,7 +78,7 @@ for (const protect of [ids(), idempotent()])
     test(`with ${protect.kind}, a message that blocks its lane with a failure that ${kind} is stuck until it succeeds`, async (t) => {
       const { store, pool, logger, stuck, stuckLater } = await setUp(t);
       const retry = { delayMs: 1, maxDelayMs: 1 };
-      const inbox = createInbox({
+      const inbox = new TestRoute({
         store,
         consumer,
         logger,
@@ -143,6 +135,7 @@ test("an old backlog is not stuck while it drains, but it is when its handler ha
 test("an archive that release 0.1.0 has filled is not stuck, but a message without an origin is", async (t) => {
   const { pool, inbox, stuckLater } = await setUp(t);
   await inbox.accept(message("1"));
+  await pool.query("update waiting set source = ''");
   await pool.query("update message set origin = 'payments[0]@7'");
   assert.deepEqual(await stuckLater(), []);
   await pool.query("update message set origin = null");
@@ -160,47 +153,25 @@ test("an archive stops failing when it stores again, but a consumer with a worke
   await until(async () => (await state()) === "failing").finally(() => work.stop());
 });
 
-test("what an archive stores counts for its health, but not for that of a handler", async (t) => {
-  const { inbox, admin } = await setUp(t);
-  const broker = memoryBroker();
-  await using archive = inbox.acceptFrom(broker.source);
-  const statusAfter = async (...messages: Parameters<typeof broker.send>[0]): Promise<string> => {
-    broker.send(messages);
-    await until(() => broker.left() === 0);
-    return (await archive.health()).status;
-  };
-  assert.equal(await statusAfter(message("1")), "ok");
-  const conflicts = Array.from({ length: 9 }, (_, n) => ({ ...message("1"), payload: `{"n":${n}}` }));
-  assert.equal(await statusAfter(...conflicts.slice(0, 3)), "ok");
-  assert.equal(await statusAfter(...conflicts.slice(3)), "failing");
-  assert.equal(await statusAfter(message("2"), message("3"), message("4")), "ok");
-  await using work = inbox.work(() => Promise.reject(new Error("broken")));
-  await until(() => work.health().status === "failing");
-  assert.equal(await statusAfter(message("5")), "ok");
-  assert.equal(work.health().status, "failing");
-  // The fifth message opens the handler's breaker.
-  await until(async () => (await admin.listWaiting({ messageId: "5" }))[0]?.code !== undefined);
-  assert.equal((await archive.health()).status, "ok");
-});
-
 test("an archive is not stuck, but a consumer whose worker has gone is", async (t) => {
-  const { store, inbox, stuckLater } = await setUp(t);
+  const { store, logger, stuckLater } = await setUp(t);
   const reader = { consumer, source: "kafka:payments", workerId: crypto.randomUUID() };
+  const inbox = new TestRoute({ store, consumer, logger, formerNames: [reader.source] });
   await reportProgress(store, reader, { behindMs: 0, everyMs: 15_000 });
-  await inbox.accept(message("1"), { source: reader.source });
+  await inbox.accept(message("1"));
   assert.deepEqual(await stuckLater(), []);
   await inbox.work(() => undefined, { untilDrained: true }).finished;
-  await inbox.accept(message("2"), { source: reader.source });
+  await inbox.accept(message("2"));
   assert.deepEqual(await stuckLater(), ["1 turn no-process"]);
 });
 
 test("an archive of a source that has ended is not stuck, but what a call has stored is", async (t) => {
-  const { inbox, admin, stuckLater } = await setUp(t);
-  const from = Readable.from([Buffer.from('{"id":"1"}\n')]);
-  await inbox.acceptFrom(ndjson({ from, identity: formats.json({ idPath: "/id", producer: "shop" }) }))
-    .finished;
+  const { store, logger, inbox, admin, stuckLater } = await setUp(t);
+  // As release 0.12.0 leaves an archive of a file.
+  await new TestRoute({ store, consumer, logger, formerNames: ["ndjson:stream"] }).accept(message("1"));
+  await changeRoutes(store, consumer, { change: "unbind", sources: ["ndjson:stream"] });
   assert.deepEqual([await admin.countWaiting(), await stuckLater()], [1, []]);
-  await inbox.accept(message("2"), { source: "http:shop" });
+  await inbox.accept(message("2"));
   assert.deepEqual(
     (await stuckLater()).map((line) => line.replace(/^\d+ /, "")),
     ["turn no-process"],

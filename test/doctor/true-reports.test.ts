@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createInbox, defineConsumer, doctor, postgres, quarantine } from "../../src/index.ts";
-import { testOutbox } from "../support/outbox.ts";
+import { defineConsumer, doctor, postgres, quarantine } from "../../src/index.ts";
+import { testOutbox as outboxOver } from "../support/outbox.ts";
 import { again, refused, sent } from "../../src/relay/answer.ts";
 import { doneCount, leftCount } from "../../src/store/quarantine/decision.ts";
 import { queueStatus } from "../../src/store/queue/queue-status.ts";
@@ -14,18 +14,6 @@ import { effect, startRelay, until } from "../relay/support.ts";
 
 const ann = { by: "ann", why: "asked" };
 const routes = { orders: { handler: () => quarantine("no account") } };
-
-test("the doctor names the lower-level calls only for messages without a route", async (t) => {
-  const { options, closing, store } = await shop(t);
-  const advice = async () =>
-    (await doctor(store, { stuckAfterMs: 0 })).find(({ code }) => code === "consumer-stopped")!.fix;
-  await closing(defineConsumer({ ...options, routes }))
-    .route("orders")
-    .accept(message("1"));
-  assert.doesNotMatch(await advice(), /work\(/);
-  await createInbox({ store, consumer: "older" }).accept(message("1"));
-  assert.match(await advice(), /inbox\.work\(/);
-});
 
 test("the console names the payload key that it lacks", async (t) => {
   const { options, closing, pool } = await shop(t);
@@ -117,7 +105,7 @@ test("the doctor's advice ends a backoff whose cause is gone", async (t) => {
   const failing = async () =>
     (await doctor(store, { stuckAfterMs: 0 })).find(({ code }) => code === "keeps-failing");
   await startRelay(t, { store }, { there: { deliver, retry } });
-  await inTransaction(pool, (tx) => testOutbox({ store, producer: "shop" }).send(tx, effect("mail")));
+  await inTransaction(pool, (tx) => outboxOver({ store, producer: "shop" }).send(tx, effect("mail")));
   const { fix, commands } = (await until(failing))!;
   assert.match(fix, /add --retry-now to inbox waiting/);
   isBroken = false;

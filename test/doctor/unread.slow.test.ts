@@ -46,11 +46,9 @@ const partitions = (first: number, isBeingRead = false): BacklogPart[] => [
 ];
 
 test("the backlog counts each partition once, as its reader sees it, and is unknown without a current report", async (t) => {
-  const { store, pool, admin, member, fallBehind } = await setUp(t);
+  const { pool, admin, member, fallBehind } = await setUp(t);
   const backlog = async () => (await admin.retention()).sources[0]!.backlog;
   await fallBehind();
-  const ofEarlierRelease = { standing: [], isSettling: true, isHeldUp: false, everyMs };
-  await reportBacklog(store, { consumer, source, workerId: randomUUID() }, ofEarlierRelease);
   assert.equal(await backlog(), undefined);
   const [first, second] = [member(), member()];
   const parts = (...counts: number[]) => counts.map((messages, at) => ({ name: `payments/${at}`, messages }));
@@ -236,7 +234,7 @@ test("a handler may take as long as stalledAfterMs says", async (t) => {
   assert.equal((await admin.stuck()).length, 1);
 });
 
-test("nothing is judged while a process of an older release reads the source, because it may be draining it", async (t) => {
+test("nothing is judged while a process that reports no backlog reads the source, because it may be draining it", async (t) => {
   const { store, admin, member } = await setUp(t);
   const look = member();
   for (const second of [0, 75]) await look(second, wholeQueue(5));

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createInbox, quarantine, sent, type MessageHandler } from "../../src/index.ts";
+import { quarantine, sent, type MessageHandler } from "../../src/index.ts";
 import { books } from "../consumer/support.ts";
 import { ann, email, leftIn, manySchemas } from "./erase-support.ts";
 import { correction, order, releases, replayed } from "./using.ts";
+import { TestRoute } from "../support/route.ts";
 
 test("after a correction, a route's name still means the original's, and an erase reaches the correction's quarantine", async (t) => {
   const { open, admin, pool } = await releases(t);
@@ -77,7 +78,7 @@ test("an erase reaches a consumer's former name, and only names a consumer that 
 
 test("an erase by key finds an effect whose transaction has also stored the id under the former name", async (t) => {
   const { open, admin, store } = await releases(t);
-  const old = createInbox({ store, consumer: "shop" });
+  const old = new TestRoute({ store, consumer: "shop" });
   const handler: MessageHandler = async (message, { tx, outbox }) => {
     await old.processInTransaction(tx, message, () => undefined);
     outbox.send({ destination: "mail", id: "receipt", json: { email } });
@@ -103,7 +104,7 @@ test("with many schemas, an erase does not take a projection for the messages of
   const consumer = open({ orders: { handler: books("order") } }, manySchemas);
   await consumer.route("orders").process(order("first", { tenant: "a" }));
   for (const name of ["shop@2", "shop@tenant_b"])
-    await createInbox({ store, consumer: name }).accept(order("a"));
+    await new TestRoute({ store, consumer: name }).accept(order("a"));
   const { matched, unsearched } = await admin.eraseMatching("shop", { key: "k" }, ann, { dryRun: true });
   assert.deepEqual([matched, unsearched.consumers], [1, ["shop@2"]]);
 });

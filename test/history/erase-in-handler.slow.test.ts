@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createInbox, defineConsumer, type ErasedMatching, type MessageHandler } from "../../src/index.ts";
+import { defineConsumer, type ErasedMatching, type MessageHandler } from "../../src/index.ts";
 import { message, quietly, shop } from "../consumer/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import { ann, email, leftIn } from "./erase-support.ts";
+import { TestRoute } from "../support/route.ts";
 
 const about = (id: string, key?: string) => ({ ...message(id, key), payload: JSON.stringify({ email }) });
 const cases = [undefined, "7d"].flatMap((history) =>
@@ -40,9 +41,9 @@ for (const { history, way, key } of cases)
     assert.deepEqual(await leftIn(pool, email), []);
   });
 
-test("so does a handler of a lower-level worker, which the inbox follows by itself only in its first calls", async (t) => {
+test("so does a handler of a worker, which the inbox follows by itself only in its first calls", async (t) => {
   const { store, admin, options } = await shop(t);
-  const inbox = createInbox({ store, consumer: "shop", logger: options.logger });
+  const inbox = new TestRoute({ store, consumer: "shop", logger: options.logger });
   let result: ErasedMatching | undefined;
   await inbox.accept(Array.from({ length: 210 }, (_, n) => message(`before ${n}`)));
   const work = inbox.work(async ({ id }, { tx }) => {

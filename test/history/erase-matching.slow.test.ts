@@ -4,7 +4,6 @@ import { gzipSync } from "node:zlib";
 import { createItemReader } from "../../src/message/formats/read-items.ts";
 import {
   createAdmin,
-  createInbox,
   defineConsumer,
   formats,
   postgres,
@@ -20,6 +19,7 @@ import { runHere } from "../cli/in-process.ts";
 import { message, shop } from "../consumer/support.ts";
 import { until } from "../support/wait.ts";
 import { ann, email, leftIn, manySchemas } from "./erase-support.ts";
+import { TestRoute } from "../support/route.ts";
 
 const key = Buffer.alloc(32, 1);
 const keys: PayloadKeys = { current: () => ({ id: "k1", key }), byId: () => key };
@@ -41,7 +41,7 @@ async function eraseCase(t: TestContext, handler: MessageHandler = () => {}, pay
     ...given,
     store,
     admin: createAdmin({ store }),
-    inbox: createInbox({ store, consumer: "shop", logger: given.options.logger }),
+    inbox: new TestRoute({ store, consumer: "shop", logger: given.options.logger }),
     orders: consumer.route("orders"),
     erase: (...args: string[]) =>
       runHere(["erase", "--consumer", "shop", "--why", "asked", ...args], {
@@ -87,7 +87,7 @@ for (const payloadKeys of [undefined, keys])
     await inbox.process(unread as never, () => {});
     await inbox.accept({ ...about("waits", "to=jane%40example.com"), key: email });
     const destinations = {
-      mail: (effect: { text(): string | null }) => `answer to ${effect.text()}`,
+      mail: (effect: { text(): string | null }) => sent(`answer to ${effect.text()}`),
       refusing: () => refused(new Error(`unknown ${email}`)),
     };
     const relay = createRelay({
@@ -221,7 +221,7 @@ test("the command names what it could not search, and what stays", async (t) => 
   );
   await plain.route("prices").process(about("price"));
   await plain.route("files").process(about("zipped", gzipSync(email.repeat(9))));
-  await createInbox({ store: postgres(pool), consumer: "archive" }).accept(about("copy"));
+  await new TestRoute({ store: postgres(pool), consumer: "archive" }).accept(about("copy"));
   const { code, stderr } = await erase("--text", email, "--at-most", "9", "--discard");
   assert.equal(code, 3);
   for (const line of [
@@ -242,7 +242,7 @@ test("many schemas are counted together, and the detours of each are erased with
   );
   for (const tenant of ["a", "b"]) {
     await consumer.route("orders").process({ ...about("applied"), tenant });
-    await createInbox({ store: postgres(pool), consumer: `shop@tenant_${tenant}` }).accept({
+    await new TestRoute({ store: postgres(pool), consumer: `shop@tenant_${tenant}` }).accept({
       ...about("detour"),
       tenant,
     });

@@ -2,13 +2,15 @@ import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode } from "../../src/errors.ts";
-import { createInbox, defineConsumer, PermanentError, type MessageHandler } from "../../src/index.ts";
+import { defineConsumer, PermanentError, type MessageHandler } from "../../src/index.ts";
 import { replay, type RouteReplayOptions } from "../../src/replay.ts";
 import { importReleased } from "../releases/build-release.ts";
 import { gate, inTime, until } from "../support/wait.ts";
 import { applied, correction, decider, order, rebuild, releases } from "./using.ts";
+import { TestRoute } from "../support/route.ts";
+import { lastRelease } from "../releases/releases.ts";
 
-const released = (await importReleased("e3030e72", ["src/index.ts", "src/replay.ts"])) as {
+const released = (await importReleased(lastRelease, ["src/index.ts", "src/replay.ts"])) as {
   defineConsumer: typeof defineConsumer;
   replay: typeof replay;
 };
@@ -87,7 +89,7 @@ for (const [name, route] of Object.entries({
   "shared transactions": { transactions: "shared" },
   serializable: { isolation: "serializable" },
 }))
-  test(`a correction is exact beside two replicas, one of them of 0.7.0: ${name}`, async (t) => {
+  test(`a correction is exact beside two replicas, one of them of the last release: ${name}`, async (t) => {
     const { live, beside, toCorrect } = await tills(t);
     const [count, keys] =
       process.env.CORRECTED === undefined ? [100, 4] : [Number(process.env.CORRECTED), 40];
@@ -105,7 +107,7 @@ test("a correction takes the keys in the schema of a tenant", async (t) => {
   assert.equal(await beside(replicas, () => replay(options).finished), 100_100);
 });
 
-test("both names of a rename keep a key apart, also beside 0.7.0", async (t) => {
+test("both names of a rename keep a key apart, also beside the last release", async (t) => {
   const { live, beside } = await tills(t);
   const renamed = { name: "store", formerConsumer: "shop" };
   const route = live(defineConsumer, renamed).route("orders");
@@ -150,11 +152,11 @@ for (const by of ["the replay", "a worker of its own"])
     };
     assert.equal((await replay({ ...options, handler }).finished).counts.rejected, 60);
     await retryAll();
-    const inbox = createInbox({ store, consumer: "shop#fix", logger: given.logger });
+    const inbox = new TestRoute({ store, consumer: "shop#fix", route: "orders", logger: given.logger });
     const work = () =>
       by === "the replay"
         ? replay(options).finished
-        : inbox.work(adds(1000), { untilDrained: true, sources: ["orders"] }).finished;
+        : inbox.work(adds(1000), { untilDrained: true }).finished;
     assert.equal(await beside([live(released.defineConsumer)], work), 60_060);
   });
 

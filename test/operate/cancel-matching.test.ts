@@ -5,7 +5,7 @@ import { carryOutCancel } from "../../src/operate/cancel-matching.ts";
 import { planCancel } from "../../src/operate/plan-cancel.ts";
 import { createRedaction } from "../../src/operate/redact.ts";
 import type { EffectInput } from "../../src/outbox/effect.ts";
-import { testOutbox } from "../support/outbox.ts";
+import { testOutbox as outboxOver } from "../support/outbox.ts";
 import { postgres } from "../../src/store/postgres.ts";
 import { doneCount } from "../../src/store/quarantine/decision.ts";
 import { objects, testDesk } from "../cli/desk.ts";
@@ -56,7 +56,7 @@ test("a search reads encrypted payloads, reveals no redacted part, and counts wh
     };
   };
   const { store, pool, schema, outbox, commit, waiting } = await testOutbox(t, { payloadKeys: keysOf("a") });
-  const other = testOutbox({
+  const other = outboxOver({
     store: postgres(pool, { schema, payloadKeys: keysOf("b") }),
     producer: "billing",
   });
@@ -89,7 +89,7 @@ test("a dry run warns of inexact matches and of other producers beyond its ten e
       effect("header", { payload: "{}", headers: { "x-token": "a7NaN2" } }),
     ]),
   );
-  await commit((tx) => testOutbox({ store, producer: "billing" }).send(tx, wrong("other")));
+  await commit((tx) => outboxOver({ store, producer: "billing" }).send(tx, wrong("other")));
   const admin = createAdmin({ store, redact: ["/card"] });
   const broad = await admin.cancelMatching({ ...search, text: "NaN" }, ann, { dryRun: true });
   assert.match(broad.warnings.join("\n"), /: 2, such as "name", "header"\..*\n.*: "orders", "billing"\./);
@@ -206,7 +206,7 @@ test("a wrong filter or too many matches cancel nothing, and an erasure at the s
 test("the commands share their filters, and refuse those that they would ignore", async (t) => {
   const { store, pool, inbox, answering, file } = await testDesk(t);
   const send = (producer: string, ...effects: EffectInput[]) =>
-    inTransaction(pool, (tx) => testOutbox({ store, producer }).sendAll(tx, effects));
+    inTransaction(pool, (tx) => outboxOver({ store, producer }).sendAll(tx, effects));
   await send(
     "orders",
     wrong("old", { type: "reminder" }),

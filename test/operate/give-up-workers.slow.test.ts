@@ -9,6 +9,7 @@ import { books, message, quietly, shop } from "../consumer/support.ts";
 import { importReleased } from "../releases/build-release.ts";
 import { until } from "../support/wait.ts";
 import { fail, vendorShop } from "../webhooks/kept-support.ts";
+import { lastRelease } from "../releases/releases.ts";
 
 type Product = typeof core & typeof presets;
 interface Sent {
@@ -20,7 +21,7 @@ interface Sent {
 const ann = { by: "ann", why: "it never works" };
 const products: Readonly<Record<string, () => Promise<Product>>> = {
   "this release": async () => ({ ...core, ...presets }),
-  "0.11.0": () => importReleased("d66cb5af", ["src/index.ts", "src/senders.ts"]),
+  "the last release": () => importReleased(lastRelease, ["src/index.ts", "src/senders.ts"]),
 };
 
 /** A broker's queue in memory. It delivers each message once. */

@@ -4,14 +4,16 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test, type TestContext } from "node:test";
 import { importModule } from "../../src/cli/loader/import-module.ts";
-import { createAdmin, createInbox, postgres, type MessageHandler, type Run } from "../../src/index.ts";
-import { openQueue, queueKinds, type QueueKind } from "../brokers/queues.ts";
+import { createAdmin, postgres, type MessageHandler, type Run } from "../../src/index.ts";
+import { openQueue, queueKinds } from "../brokers/queues.ts";
 import { runHere } from "../cli/in-process.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { exampleDatabase } from "../support/run-example.ts";
 import { until } from "../support/wait.ts";
 import * as kafka from "../system/conformance/subjects/kafka-kafkajs.ts";
+import { consumerModule } from "../cli/consumer-module.ts";
+import { TestRoute } from "../support/route.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const brokers = [kafka, ...queueKinds.filter(({ subject }) => !/quorum|FIFO/.test(subject.name))];
@@ -23,10 +25,8 @@ function commandOf(page: string, text: string): string {
   return lines.find((line) => line.includes(text)) ?? assert.fail(`${page} has no command with "${text}"`);
 }
 
-/** A queue, a database with the account `a`, and a directory with the handlers that the pages name. */
-async function service(t: TestContext, kind: QueueKind) {
-  const queue = await openQueue(t, kind);
-  if (queue === undefined) return undefined;
+/** A database with the account `a`, and a directory with the modules that the pages name. */
+async function service(t: TestContext) {
   const { pool, url, schema } = await exampleDatabase(t);
   const directory = mkdtempSync(join(tmpdir(), "inbox-recipes-"));
   const back = process.cwd();
@@ -36,16 +36,23 @@ async function service(t: TestContext, kind: QueueKind) {
   const handler = `export { default, options, prepare } from ${path};`;
   for (const name of ["handler.ts", "view.ts"]) writeFileSync(name, handler);
   const loaded = (await importModule("handler.ts")) as { default: MessageHandler };
+  const module = consumerModule(directory, "pay-account", { schema, options: 'name: "accounting"' });
   const databaseUrl = new URL(url);
   databaseUrl.searchParams.set("options", `-c search_path=${schema}`);
   const store = postgres(pool, { schema });
   return {
-    queue,
+    module,
     pool,
     admin: createAdmin({ store }),
     handler: loaded.default,
     inboxOf: (consumer: string) =>
-      createInbox({ store, consumer, retry: { maxAttempts: 1 }, logger: keepLog().logger }),
+      new TestRoute({
+        store,
+        consumer,
+        route: "payments",
+        retry: { maxAttempts: 1 },
+        logger: keepLog().logger,
+      }),
     stopAtEnd: (run: Run): Run => (onTestEnd(t, async () => void (await run.stop())), run),
     balance: async () =>
       (await pool.query<{ sum: number }>("select sum(balance)::int from account")).rows[0]!.sum,
@@ -75,9 +82,10 @@ for (const kind of brokers) {
   const { name } = kind.subject;
 
   test(`${name}: the recipes for quarantine, pauses, reconciling, erasing and retiring work on its messages`, async (t) => {
-    const at = await service(t, kind);
-    if (at === undefined) return;
-    const { queue, admin, recipe, balance } = at;
+    const queue = await openQueue(t, kind);
+    if (queue === undefined) return;
+    const at = await service(t);
+    const { admin, recipe, balance, module } = at;
     await queue.send([
       paying("p-1", "a", 1),
       paying("p-2", "17", 10),
@@ -94,7 +102,7 @@ for (const kind of brokers) {
     assert.match(await recipe(["quarantine.md", "list --groups"]), /no account/);
     assert.match(await recipe(["quarantine.md", "show 1"], { 1: missing }), /message id +p-2/);
     assert.match(
-      await recipe(["quarantine.md", "try 4"], { 4: broken, "--module": "", "consumer.ts": "handler.ts" }, 3),
+      await recipe(["quarantine.md", "try 4"], { 4: broken, "consumer.ts": module }, 3),
       /invalid input syntax/,
     );
     await at.pool.query("insert into account (id) values ('17')");
@@ -102,8 +110,7 @@ for (const kind of brokers) {
     writeFileSync("fixed.json", JSON.stringify(paying("p-4", "a", 100)));
     await recipe(["quarantine.md", "fixed.json --module"], {
       4: broken,
-      "--module": "--handler",
-      "consumer.ts": "handler.ts",
+      "consumer.ts": module,
     });
     await recipe(["quarantine.md", "discard 3"], { 3: testOrder });
     await until(async () => (await balance()) === 111);
@@ -145,14 +152,17 @@ for (const kind of brokers) {
     await run.stop();
     await recipe(["operations/retention.md", "retention retire"], { "kafka:payments-v1": source.name });
   });
-
-  test(`${name}: the archive of src/compat/README.md is replayed`, async (t) => {
-    const at = await service(t, kind);
-    if (at === undefined) return;
-    await at.queue.send([1, 2, 3, 4, 5].map((n) => paying(`p-${n}`, "a", n)));
-    const archive = at.stopAtEnd(at.inboxOf("archive").acceptFrom(await at.queue.source()));
-    await until(() => archive.stats().settled === 5);
-    assert.match(await at.recipe(["../src/compat/README.md", "--stored archive"]), /5 applied/);
-    assert.equal(await at.balance(), 15);
-  });
 }
+
+test("the archive of docs/operations/replay.md is replayed", async (t) => {
+  const { inboxOf, recipe, balance, module } = await service(t);
+  const payments = [1, 2, 3, 4, 5].map((n) => paying(`p-${n}`, "a", n));
+  await inboxOf("archive").accept(
+    payments.map((one) => ({ producer: "shop", id: one.id, payload: JSON.stringify(one) })),
+  );
+  assert.match(
+    await recipe(["operations/replay.md", "--stored archive"], { "accounting.ts": module }),
+    /5 applied/,
+  );
+  assert.equal(await balance(), 15);
+});

@@ -1,78 +1,119 @@
 import assert from "node:assert/strict";
-import { test, type TestContext } from "node:test";
-import { doctor } from "../../src/doctor/doctor.ts";
-import { byType } from "../../src/inbox/handlers/by-type.ts";
-import { sentInbox } from "../../src/operate/reconcile/sent-query.ts";
-import { checkEffect } from "../../src/outbox/check-effect.ts";
-import { again } from "../../src/relay/answer.ts";
-import { migrationScript } from "../../src/store/schema/script.ts";
-import { entryId, put, testStore } from "./quarantine/support.ts";
+import { test } from "node:test";
+import * as inbox from "../../src/index.ts";
+import { compareSuccessor, listReplays, planReplay, replay, retire } from "../../src/replay.ts";
+import { retentionPlan } from "../../src/retention.ts";
+import { onTestEnd } from "../support/cleanup.ts";
+import { ann, entryId, put, testStore } from "./quarantine/support.ts";
 
-/** Returns a function that lists the names that were warned of. */
-function ignoredNames(t: TestContext): () => readonly (string | undefined)[] {
-  const warn = t.mock.method(process, "emitWarning", () => undefined);
-  return () =>
-    warn.mock.calls.map(({ arguments: [text] }) => /option (.*)\. It is ignored/.exec(String(text))?.[1]);
-}
+type Calls = Readonly<Record<string, (wrong: never) => unknown>>;
 
-test("unknown options of byType, of an effect, an answer and a script are named", (t) => {
-  const ignored = ignoredNames(t);
-  const handle = (): void => undefined;
-  byType({ paid: { schema: undefined, handle, retry: 1 } as never }, {
-    others: "ignore",
-    fallback: handle,
-  } as never);
-  for (const id of ["1", "2"])
-    checkEffect("shop", { id, destination: "mail", json: 1, delay: 5 } as never, undefined);
-  again("429", { pause: 1 } as never);
-  migrationScript({ scheme: "shop" } as never);
-  assert.deepEqual(ignored(), [
-    "byType: paid.retry",
-    "byType: fallback",
-    "send: delay",
-    "again: pause",
-    "printMigrations: scheme",
-  ]);
+const identity = { tenant: "", producer: "shop", id: "1" };
+const refusal = (message: RegExp) => ({ code: "invalid-option", message });
+
+test("each options object of an operation refuses a name that it does not have", async (t) => {
+  const { store, admin, pool, schema } = await testStore(t);
+  await put(store, "1");
+  const id = await entryId(store, "1");
+  const entry = (await admin.entry(id))!;
+  const routes = { orders: { handler: () => undefined } };
+  const consumer = inbox.defineConsumer({ name: "view", pool, schema, routes });
+  onTestEnd(t, () => consumer.close());
+  const typo = { mispelt: 1 } as object;
+  const policy = { kind: "rebuild", of: "accounting", consumer: "view" } as const;
+  const replayed = { consumer, route: "orders", policy, source: { stored: "archive" } } as const;
+  const [names, mail, dryRun] = [
+    { consumer: "a", successor: "b" },
+    { destination: "mail" },
+    { dryRun: true },
+  ];
+
+  const throwing: Calls = {
+    createAdmin: () => inbox.createAdmin({ store, ...typo }),
+    postgres: () => inbox.postgres(pool, typo),
+    repairedMessage: () => inbox.repairedMessage(entry, typo),
+    sentFile: () => inbox.sentFile("sent.txt", typo),
+    columns: () => inbox.sentFile("sent.txt", { columns: typo }),
+    sentQuery: () => inbox.sentQuery(pool, "select 1", typo),
+    sentInbox: () => inbox.sentInbox(store, { consumer: "a", ...typo }),
+    retentionPlan: () => retentionPlan({ brokers: [], ...typo }),
+    declared: () => retentionPlan({ brokers: [], declared: typo }),
+    replay: () => replay({ ...replayed, ...ann, ...typo }),
+  };
+  for (const [name, call] of Object.entries(throwing)) assert.throws(call as never, refusal(/mispelt/), name);
+
+  const rejecting: Calls = {
+    stuck: () => admin.stuck(typo),
+    pause: () => admin.pause({ ...mail, ...typo }, ann),
+    explain: () => admin.explain({ id, ...typo }),
+    listHistory: () => admin.listHistory(typo),
+    listWaiting: () => admin.listWaiting(typo),
+    searchWaiting: () => admin.searchWaiting(typo),
+    countWaiting: () => admin.countWaiting(typo),
+    retryNow: () => admin.retryNow(typo),
+    "resend's filter": () => admin.resend({ ...mail, ...typo }, ann, dryRun),
+    resend: () => admin.resend(mail, ann, typo),
+    "cancelMatching's search": () => admin.cancelMatching({ ...mail, ...typo }, ann, dryRun),
+    cancelMatching: () => admin.cancelMatching(mail, ann, typo),
+    "giveUp's search": () => admin.giveUp(typo, ann, dryRun),
+    giveUp: () => admin.giveUp({}, ann, typo),
+    listQuarantine: () => admin.listQuarantine(typo),
+    groupQuarantine: () => admin.groupQuarantine(typo),
+    countQuarantine: () => admin.countQuarantine(typo),
+    "decideMany's filter": () => admin.decideMany("discard", typo, { ...ann, expected: 1 }),
+    decideMany: () => admin.decideMany("discard", {}, { ...ann, expected: 1 }, typo),
+    repair: () => admin.repair(id, typo, ann),
+    previewRepair: () => admin.previewRepair(id, typo),
+    countPurgeable: () => admin.countPurgeable({ decidedBeforeMs: 0, ...typo }),
+    purge: () => admin.purge({ decidedBeforeMs: 0, ...typo }, ann),
+    setWindow: () => admin.setWindow({ consumer: "a", ...typo }, 1, ann),
+    countOlder: () => admin.countOlder({ consumer: "a", ...typo }, 1),
+    erase: () => admin.erase("accounting", identity, ann, { discard: true, ...typo }),
+    "eraseMatching's search": () => admin.eraseMatching("a", { key: "k", ...typo }, ann, dryRun),
+    eraseMatching: () => admin.eraseMatching("a", { key: "k" }, ann, typo),
+    doctor: () => inbox.doctor(store, typo),
+    migrate: () => inbox.migrate(pool, { schema, ...typo }),
+    printMigrations: () => inbox.printMigrations(typo),
+    reconcile: () => inbox.reconcile({ store, consumer: "a", sent: inbox.sentFile("sent.txt"), ...typo }),
+    planReplay: () => planReplay({ ...replayed, ...typo }),
+    rebuild: () => planReplay({ ...replayed, policy: { ...policy, ...typo } }),
+    projection: () =>
+      planReplay({ ...replayed, policy: { kind: "projection", name: "a", version: 1, ...typo } }),
+    compensate: () =>
+      planReplay({ ...replayed, policy: { kind: "compensate", of: "view", migration: "m", ...typo } }),
+    stored: () => planReplay({ ...replayed, source: { stored: "archive", ...typo } }),
+    history: () => planReplay({ ...replayed, source: { history: true, ...typo } }),
+    "a range of the history": () => planReplay({ ...replayed, source: { history: typo } }),
+    listReplays: () => listReplays(store, typo),
+    compareSuccessor: () => compareSuccessor(store, { ...names, ...typo }),
+    retire: () => retire(store, { ...names, ...ann, ...typo }),
+  };
+  // The call is outside `rejects`, so that one which throws at once fails the test.
+  for (const [name, call] of Object.entries(rejecting))
+    await assert.rejects(call(typo as never) as Promise<unknown>, refusal(/mispelt/), name);
+  assert.deepEqual(await admin.decisions(), []);
 });
 
-test("unknown fields of an operator's filters and options are named, and nothing throws", async (t) => {
-  const { store, admin } = await testStore(t);
-  await put(store, "1");
-  const ignored = ignoredNames(t);
-  const decider = { by: "ann", why: "a test" };
-  assert.equal(await admin.countQuarantine({ tenantId: "north" } as never), 1);
-  await admin.listQuarantine({ consumers: "a", limit: 1, status: "all" } as never);
-  await admin.retryNow({ id: "1" } as never);
-  await admin.previewRepair(await entryId(store, "1"), { body: "{}", key: "k" } as never);
-  await admin.purge({ decidedBeforeMs: 0, queue: "a" } as never, decider);
-  await admin.erase("accounting", { tenant: "", producer: "shop", id: "1" }, decider, {
-    discard: true,
-    effect: [],
-  } as never);
-  await doctor(store, { afterMs: 1 } as never);
-  sentInbox(store, { consumer: "a", tenant: "north" } as never);
-  assert.deepEqual(ignored(), [
-    "filter.tenantId",
-    "filter.consumers",
-    "filter.id",
-    "repair: body",
-    "purge: queue",
-    "erase: effect",
-    "doctor: afterMs",
-    "sentInbox: tenant",
-  ]);
+test("a filter with a wrong value is refused, because it would match more than was meant", async (t) => {
+  const { admin } = await testStore(t);
+  for (const filter of [{ tenant: null }, { key: 17 }, { since: "2030-01-01" }, { status: "closed" }])
+    await assert.rejects(admin.countQuarantine(filter as never), refusal(/^filter\.\w+ must be/));
+  await assert.rejects(admin.cancel({ ...identity, destination: "mail" }, { by: "", why: "" }), {
+    code: "decision-needs",
+  });
 });
 
 test("a dry run that would be ignored deletes nothing", async (t) => {
   const { store, admin } = await testStore(t);
   await put(store, "1");
-  const decider = { by: "ann", why: "a test" };
-  const identity = { tenant: "", producer: "shop", id: "1" };
-  const refusal = { code: "invalid-option", message: /nothing was deleted/ };
   await assert.rejects(
-    admin.erase("accounting", identity, decider, { discard: true, dryrun: true } as never),
-    refusal,
+    admin.erase("accounting", identity, ann, { discard: true, dryrun: true } as never),
+    refusal(/Did you mean dryRun/),
   );
-  await assert.rejects(admin.purge({ decidedBeforeMs: 0, dryRun: true } as never, decider), refusal);
+  await assert.rejects(
+    admin.erase("accounting", identity, ann, { discard: true, dryRun: "yes" } as never),
+    refusal(/dryRun must be true or false/),
+  );
+  await assert.rejects(admin.purge({ decidedBeforeMs: 0, dryRun: true } as never, ann), refusal(/dryRun/));
   assert.deepEqual(await admin.decisions(), []);
 });

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { EntitySchema, MikroORM } from "@mikro-orm/postgresql";
 import pg from "pg";
-import { createInbox, defineConsumer, migrate, postgres, printMigrations } from "../../src/index.ts";
+import { defineConsumer, migrate, postgres, printMigrations } from "../../src/index.ts";
 import type { MessageHandler } from "../../src/inbox/handler.ts";
 import { tablesAt } from "../../src/store/schema/lost-tables.ts";
 import { thisRelease } from "../../src/store/schema/release.ts";
@@ -13,6 +13,7 @@ import { memoryBroker, payment, sumOf, tenantDatabase } from "../inbox/many-sche
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { until } from "../support/wait.ts";
+import { TestRoute } from "../support/route.ts";
 
 const told = /has lost tables of the inbox.* applied again\. Restore a backup\. Or .*migration-tools\.md/;
 const all = tablesAt(Infinity);
@@ -67,7 +68,7 @@ for (const tables of [all, ["message"]])
     const { pool } = await tenantDatabase(t, ["a", "b"]);
     const { logger, logged } = keepLog();
     const broker = memoryBroker();
-    const run = createInbox({ store: postgres(pool), consumer: "shop", logger }).run(broker.source, book);
+    const run = new TestRoute({ store: postgres(pool), consumer: "shop", logger }).run(broker.source, book);
     onTestEnd(t, async () => void (await run.stop()));
     broker.send([payment("a", "1")]);
     await until(() => broker.left() === 0);
@@ -99,7 +100,7 @@ test("a tenant's loss is told, stops no other tenant, and ends with the guide's 
   const { logger, logged } = keepLog();
   const broker = memoryBroker();
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
-  const run = createInbox({ store, consumer: "shop", logger }).run(broker.source, book);
+  const run = new TestRoute({ store, consumer: "shop", logger }).run(broker.source, book);
   onTestEnd(t, async () => void (await run.stop()));
   broker.send([payment("a", "1"), payment("b", "2")]);
   await until(async () => told.test(logged.join("\n")) && (await sumOf(pool, "b")) === 1);

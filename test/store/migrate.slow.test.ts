@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import type pg from "pg";
-import { createInbox, migrate, postgres, printMigrations, type InboxError } from "../../src/index.ts";
+import { migrate, postgres, printMigrations, type InboxError } from "../../src/index.ts";
 import { driverFor } from "../../src/store/drivers/detect.ts";
 import { ping } from "../../src/store/ping.ts";
 import { checkSchema, isOlder } from "../../src/store/schema/check-schema.ts";
@@ -12,6 +12,7 @@ import { thisRelease, type Release } from "../../src/store/schema/release.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import { testDatabase, testPool, testUrl } from "../support/postgres.ts";
+import { TestRoute } from "../support/route.ts";
 
 test("the release is that of the package", () => {
   const text = readFileSync(join(import.meta.dirname, "../../package.json"), "utf8");
@@ -72,7 +73,7 @@ test("a migration lets running processes go on while a long transaction is in it
   const { pool, schema } = await testDatabase(t);
   const driver = driverFor(pool);
   await migrate(pool, { schema });
-  const inbox = createInbox({ store: postgres(pool, { schema }), consumer: "accounting" });
+  const inbox = new TestRoute({ store: postgres(pool, { schema }), consumer: "accounting" });
   const message = (id: string) => ({ producer: "shop", id, payload: id });
   let end: () => void = () => undefined;
   const ended = new Promise<void>((resolve) => (end = resolve));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import postgresJs from "postgres";
-import { createInbox, postgres } from "../../src/index.ts";
+import { postgres } from "../../src/index.ts";
 import { query, queryCommitted, transaction } from "../../src/store/connection.ts";
 import { inTime } from "../../src/store/many-schemas/in-time.ts";
 import { message } from "../inbox/support.ts";
@@ -9,6 +9,7 @@ import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { pgbouncerPath, startPgbouncer } from "../support/pgbouncer.ts";
 import { inboxDatabase, testPool } from "../support/postgres.ts";
+import { TestRoute } from "../support/route.ts";
 
 const jitSql = "select current_setting('jit') as jit";
 
@@ -45,7 +46,7 @@ for (const driver of ["pg", "postgres.js"])
         await own("set jit = on");
         await query(store, jitSql);
         let inHandler: unknown;
-        const inbox = createInbox({ store, consumer: "accounting", logger: keepLog().logger });
+        const inbox = new TestRoute({ store, consumer: "accounting", logger: keepLog().logger });
         await inbox.process(
           message("1"),
           async (_, { tx }) => void (inHandler = [...(await tx.query(jitSql)).rows]),

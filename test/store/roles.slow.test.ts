@@ -5,14 +5,7 @@ import { test } from "node:test";
 import { drizzle } from "drizzle-orm/postgres-js";
 import type pg from "pg";
 import postgresJs from "postgres";
-import {
-  createAdmin,
-  createInbox,
-  migrate,
-  PermanentError,
-  postgres,
-  printMigrations,
-} from "../../src/index.ts";
+import { createAdmin, migrate, PermanentError, postgres, printMigrations } from "../../src/index.ts";
 import { rotateLedger } from "../../src/store/retention/rotate-ledger.ts";
 import { setWindow } from "../../src/store/retention/set-window.ts";
 import { grantRights } from "../../src/store/schema/rights.ts";
@@ -24,6 +17,7 @@ import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { inTime } from "../support/wait.ts";
 import { testPool } from "../support/postgres.ts";
+import { TestRoute } from "../support/route.ts";
 
 const page = readFileSync(join(import.meta.dirname, "../../docs/deploying.md"), "utf8");
 /** The statements that the page gives a role. */
@@ -39,7 +33,7 @@ async function roleCase(t: Scope) {
   const given = await testStore(t);
   const { pool, schema, store } = given;
   await setWindow(store, { consumer: consumer }, 3_600_000, { by: "test", why: "test" });
-  await createInbox({ store, consumer: consumer }).process(
+  await new TestRoute({ store, consumer: consumer }).process(
     { producer: "shop", id: "old", payload: "x" },
     () => undefined,
   );
@@ -92,7 +86,7 @@ for (const way of ["migrate", "the script"])
 
 test("a role that may use the tables consumes, decides, cleans up and sets windows, and changes no table", async (t) => {
   const { schema, env, own, limited } = await roleCase(t);
-  const inbox = createInbox({ store: own, consumer: consumer });
+  const inbox = new TestRoute({ store: own, consumer: consumer });
   const message = (id: string) => ({ producer: "shop", id, payload: "x", key: "k" });
   assert.equal((await inbox.process(message("old"), () => undefined)).outcome, "duplicate");
   const applied = await inbox.process(
@@ -134,7 +128,7 @@ test("every command that reads works where the role writes dates in German and h
   await pool.query(`alter role ${role} set DateStyle = 'German'`);
   await pool.query(`alter role ${role} set standard_conforming_strings = off`);
   await put(own, "rejected");
-  const inbox = createInbox({ store: own, consumer });
+  const inbox = new TestRoute({ store: own, consumer });
   await inbox.accept({ producer: "shop", id: "pending", payload: "x" });
   await inbox.process({ producer: "shop", id: "1", payload: "x" }, (_, { outbox }) => {
     outbox.send({ destination: "mail", payload: "x" });
@@ -170,7 +164,7 @@ test("twenty workers start at once where the role's default is serializable", as
   const { pool, schema, own } = await roleCase(t);
   await pool.query(`alter role ${schema}_app set default_transaction_isolation = 'serializable'`);
   const workers = Array.from({ length: 20 }, () =>
-    createInbox({ store: own, consumer }).work(() => undefined, { untilDrained: true }),
+    new TestRoute({ store: own, consumer }).work(() => undefined, { untilDrained: true }),
   );
   await inTime("all of them end well", Promise.all(workers.map(({ finished }) => finished)));
 });
@@ -181,7 +175,7 @@ test("if the role of Drizzle's own client lacks privileges, the error says so an
   const [owner, limited] = [postgresJs(url), postgresJs(env.DATABASE_URL)];
   for (const sql of [owner, limited]) onTestEnd(t, () => sql.end({ timeout: 5 }));
   const store = postgres(owner, { schema });
-  const inbox = createInbox({ store, consumer, orm: drizzle(limited), logger: keepLog().logger });
+  const inbox = new TestRoute({ store, consumer, orm: drizzle(limited), logger: keepLog().logger });
   const processed = await inbox.process({ producer: "shop", id: "1", payload: "x" }, () => undefined);
   assert.deepEqual([processed.settle, processed.attempts], ["retry", undefined]);
   assert.equal(processed.error?.message, `permission denied for schema ${schema}`);

@@ -4,14 +4,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import { brokerSource } from "../../examples/demo/broker-source.ts";
 import {
-  createInbox,
+  defineConsumer,
   migrate,
   PermanentError,
-  postgres,
   receiveMessage,
+  sent,
+  type MessageHandler,
   type InboxError,
 } from "../../src/index.ts";
-import { createRelay } from "../../src/relay/create-relay.ts";
 import { ping } from "../../src/store/ping.ts";
 import type { Body } from "./upgrade-load/messages.ts";
 
@@ -23,29 +23,11 @@ const { url, schema } = JSON.parse(process.argv[2]!) as { url: string; schema: s
 const pool = new pg.Pool({ connectionString: url, options: `-c search_path=${schema},public`, max: 10 });
 pool.on("error", () => undefined);
 
-const store = postgres(pool, { schema });
-const relay = createRelay({
-  store,
-  destinations: {
-    mail: async ({ id }) => void (await pool.query("insert into mail (id) values ($1)", [id])),
-  },
-});
-const inbox = createInbox({ store, consumer: "accounting", retry: { delayMs: 20 } });
 const source = brokerSource((body) => {
   const { id, key } = JSON.parse(body) as Body;
   return receiveMessage({ producer: "shop", id, key, payload: body });
 });
-
-try {
-  const { applied } = await migrate(pool, { schema });
-  await ping(store);
-  process.send!({ migrated: applied } satisfies Told);
-} catch (error) {
-  const { code, message } = error as InboxError;
-  process.send!({ refused: code, text: message } satisfies Told, () => process.exit(1));
-}
-await relay.start();
-const run = inbox.run(source, async (message, { tx, outbox }) => {
+const handler: MessageHandler = async (message, { tx, outbox }) => {
   const { kind, account, amount } = message.json() as Body;
   await sleep(300);
   if (kind === "permanent") throw new PermanentError("This message is wrong.");
@@ -54,8 +36,30 @@ const run = inbox.run(source, async (message, { tx, outbox }) => {
   const values = [message.id, message.text(), amount];
   await tx.query("insert into applied (message_id, payload, amount) values ($1, $2, $3)", values);
   await tx.query("update account set balance = balance + $2 where id = $1", [account, amount]);
+};
+const consumer = defineConsumer({
+  name: "accounting",
+  pool,
+  schema,
+  retry: { delayMs: 20 },
+  // The program of 0.12.0 stores its messages under the name of the source.
+  routes: { payments: { formerNames: [source.name], source: () => source, handler } },
+  destinations: {
+    mail: { deliver: ({ id }) => pool.query("insert into mail (id) values ($1)", [id]).then(() => sent()) },
+  },
 });
-process.once("SIGTERM", () => void run.stop());
-await run.finished;
-await relay.stop();
+
+try {
+  const { applied } = await migrate(pool, { schema });
+  await ping(await consumer.store());
+  process.send!({ migrated: applied } satisfies Told);
+} catch (error) {
+  const { code, message } = error as InboxError;
+  process.send!({ refused: code, text: message } satisfies Told, () => process.exit(1));
+}
+const starting = consumer.start({ port: false, signals: false });
+process.once("SIGTERM", () => void starting.then((service) => service.stop()));
+await (
+  await starting
+).finished;
 await pool.end();

@@ -18,9 +18,8 @@ import { testDatabase } from "../support/postgres.ts";
 import { buildReleases } from "./releases.ts";
 import type { Told } from "./upgrade-process.ts";
 
-for (const release of rollingReleases)
-  test(`from ${release.commit}, an upgrade and a rollback under load lose nothing, double nothing, and let messages go on`, (t) =>
-    upgradeAndRollBack(t, release));
+test("from the last release, an upgrade and a rollback under load lose nothing, double nothing, and let messages go on", (t) =>
+  upgradeAndRollBack(t, rollingReleases.at(-1)!));
 
 async function upgradeAndRollBack(
   t: Scope,

@@ -2,6 +2,7 @@ import { onlyValue, query, type StoreCore } from "../connection.ts";
 import type { Decider } from "../quarantine/decision.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { safeText } from "../safe-text.ts";
+import { aText, aWholeNumber, checkOptions } from "../../options/option-rules.ts";
 
 /** One run of a replay, as it is recorded. Times are the database's. */
 export interface ReplayRow extends Decider {
@@ -138,11 +139,10 @@ export const endHistorySources = (store: StoreCore, consumer: string): Promise<u
 /** The last runs, newest first, of all names or of one: who started them, why, and how they ended. Default limit 100. */
 export async function listReplays(
   store: StoreCore,
-  {
-    consumer,
-    limit = 100,
-  }: { readonly consumer?: string | undefined; readonly limit?: number | undefined } = {},
+  options: { readonly consumer?: string | undefined; readonly limit?: number | undefined } = {},
 ): Promise<readonly ReplayRow[]> {
+  checkOptions("listReplays: ", options, { consumer: aText, limit: aWholeNumber(1, 2_147_483_647) });
+  const { consumer, limit = 100 } = options;
   return openErrors(store, await query<ReplayRow>(store, listSql, [consumer, limit]));
 }
 

@@ -2,10 +2,9 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { explanationLines } from "../../../src/cli/output/explanation-lines.ts";
-import { createInbox } from "../../../src/compat/inference/create-inbox.ts";
 import { explain, type Explanation } from "../../../src/operate/explain.ts";
 import { effectResults } from "../../../src/operate/effect-results.ts";
-import { refused } from "../../../src/relay/answer.ts";
+import { refused, sent } from "../../../src/relay/answer.ts";
 import { takeLog } from "../../../src/store/logs/take-log.ts";
 import { accept } from "../../../src/store/queue/accept.ts";
 import { putOffMessage } from "../../../src/store/queue/put-off.ts";
@@ -17,6 +16,7 @@ import { markSuspects } from "../../../src/store/workers/suspects.ts";
 import { ann, consumer, entryId, put, storedMessage, testStore } from "../quarantine/support.ts";
 import { bundle, inTransaction } from "../../outbox/support.ts";
 import { effect, startRelay, until } from "../../relay/support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const name = { consumer, handlerVersion: "3" };
 
@@ -31,7 +31,7 @@ const shop = (id: string) => ({ producer: "shop", id, payload: `{"id":"${id}"}` 
 
 test("of an applied message it says when, by which handler, and with which payload", async (t) => {
   const { store } = await testStore(t);
-  const inbox = createInbox({ store, consumer, handlerVersion: "3" });
+  const inbox = new TestRoute({ store, consumer, handlerVersion: "3" });
   await inbox.process(shop("m1"), () => undefined);
   const applied = await one(store, "m1");
   assert.deepEqual(
@@ -44,7 +44,7 @@ test("of an applied message it says when, by which handler, and with which paylo
 
 test("of a failed message it lists each attempt, and an unknown one is unknown", async (t) => {
   const { store } = await testStore(t);
-  const inbox = createInbox({ store, consumer });
+  const inbox = new TestRoute({ store, consumer });
   const failing = (): never => {
     throw new Error("no account");
   };
@@ -77,7 +77,7 @@ test("it follows a message through quarantine: open, discarded, deleted", async 
 
 test("an applied message stays applied when another payload arrives with its id, and has an open entry", async (t) => {
   const { store } = await testStore(t);
-  const inbox = createInbox({ store, consumer });
+  const inbox = new TestRoute({ store, consumer });
   await inbox.process(shop("m1"), () => undefined);
   await inbox.process({ ...shop("m1"), payload: "another" }, () => undefined);
   const both = await one(store, "m1");
@@ -152,7 +152,7 @@ test("it names the workers that ran a message alone, and says whether they are r
 
 test("an id alone finds the messages of all consumers and producers with this id", async (t) => {
   const { store } = await testStore(t);
-  const inbox = (own: string) => createInbox({ store, consumer: own });
+  const inbox = (own: string) => new TestRoute({ store, consumer: own });
   await inbox("accounting").process(shop("m1"), () => undefined);
   await inbox("shipping").process(shop("m1"), () => undefined);
   await inbox("shipping").process({ ...shop("m1"), producer: "web", tenant: "t" }, () => undefined);
@@ -192,7 +192,7 @@ test("a record without an id of its own is applied once the stored offset of its
 
 test("it says what became of the effects that a message requested, also before a relay has taken them", async (t) => {
   const { store } = await testStore(t);
-  const inbox = createInbox({ store, consumer });
+  const inbox = new TestRoute({ store, consumer });
   // So many effects to one destination are stored as one row until a relay comes.
   const results = await inbox.processBatch(
     Array.from({ length: 20 }, (_, i) => shop(`m${i}`)),
@@ -212,9 +212,8 @@ test("it says what became of the effects that a message requested, also before a
     t,
     { store },
     {
-      ledger: () => undefined,
-      email: ({ id }: { readonly id: string }) =>
-        id === "receipt/m7" ? refused("no such mailbox") : undefined,
+      ledger: () => sent(),
+      email: ({ id }: { readonly id: string }) => (id === "receipt/m7" ? refused("no such mailbox") : sent()),
     },
   );
   const explained = await until(
@@ -258,7 +257,13 @@ test("effects that are stored as one row are found, counted and listed like othe
 
 test("the effects of other messages in a shared transaction are not shown as a message's own", async (t) => {
   const { store } = await testStore(t);
-  const inbox = createInbox({ store, consumer, transactions: "shared", lanes: 1, maxTransactionMs: 60_000 });
+  const inbox = new TestRoute({
+    store,
+    consumer,
+    transactions: "shared",
+    lanes: 1,
+    maxTransactionMs: 60_000,
+  });
   const messages = Array.from({ length: 40 }, (_, i) => shop(`m${i}`));
   await inbox.processBatch(messages, ({ id }, { outbox }) => {
     outbox.send({ destination: `mail-${id}`, json: {} });

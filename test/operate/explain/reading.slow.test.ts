@@ -3,7 +3,6 @@ import test, { type TestContext } from "node:test";
 import { explanationLines } from "../../../src/cli/output/explanation-lines.ts";
 import {
   createAdmin,
-  createInbox,
   defineConsumer,
   idempotent,
   postgres,
@@ -21,6 +20,7 @@ import { desk } from "../../console/desk.ts";
 import { shop } from "../../consumer/support.ts";
 import { inTransaction } from "../../outbox/support.ts";
 import { testPool } from "../../support/postgres.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const ann = { by: "ann", why: "<i>wrong</i> mails" };
 const redact = ["/card"];
@@ -208,7 +208,7 @@ test("with many schemas, a pause in another schema is named, and a key is found 
   });
   await send("n", { type: "named", key: "4711" });
   await keep("later");
-  await createInbox({ store, consumer: "shop@tenant_north" }).accept(order("detour"));
+  await new TestRoute({ store, consumer: "shop@tenant_north" }).accept(order("detour"));
   const north = createAdmin({ store: postgres(pool, { schema: "tenant_north" }) });
   await admin.pause({ destination: "email" }, ann);
   await north.pause("shop", ann);

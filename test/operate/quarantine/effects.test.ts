@@ -188,7 +188,7 @@ test("the schemas of a byType handler do not apply to an effect of the same type
   refusing.add("a1");
   await ask("a1");
   const [entry] = await open(1);
-  const handler = byType({ paid: { schema: z.number(), handle: () => [] } }, { others: "ignore" });
+  const handler = byType({ paid: { validate: z.number(), handler: () => [] } }, { others: "ignore" });
   const { diff } = await createAdmin({ store, handler }).previewRepair(entry!.id, {
     type: "paid",
     payload: "fixed",

@@ -2,8 +2,9 @@
 // and begins with the next line.
 import { createInterface } from "node:readline";
 import pg from "pg";
-import { createAdmin, createInbox, postgres, type HandlerTx, type Message } from "../../../src/index.ts";
+import { createAdmin, postgres, type HandlerTx, type Message } from "../../../src/index.ts";
 import { ping } from "../../../src/store/ping.ts";
+import { TestRoute } from "../../support/route.ts";
 
 interface Task {
   readonly url: string;
@@ -29,7 +30,7 @@ const pool = new pg.Pool({
   options: `-c search_path=${schema},public`,
 });
 const store = postgres(pool, { schema });
-const inbox = createInbox({ store, consumer: "accounting" });
+const inbox = new TestRoute({ store, consumer: "accounting" });
 const admin = createAdmin({ store });
 const counts: Record<string, number> = {};
 const count = (name: string): void => void (counts[name] = (counts[name] ?? 0) + 1);

@@ -7,7 +7,6 @@ import { test } from "node:test";
 import fc from "fast-check";
 import type pg from "pg";
 import { bundle } from "../../../scripts/bundle.ts";
-import { createInbox } from "../../../src/compat/inference/create-inbox.ts";
 import { InboxError, PermanentError } from "../../../src/errors.ts";
 import type { MessageHandler } from "../../../src/inbox/handler.ts";
 import { createAdmin } from "../../../src/operate/admin.ts";
@@ -20,6 +19,7 @@ import { effectsInOrder, listSource, until } from "../../inbox/waiting/support.t
 import { effect, startRelay, until as untilHolds } from "../../relay/support.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { ann, consumer, entryId, put, putMany, testStore, type TestStore } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const program = await bundle(join(import.meta.dirname, "operator-process.ts"));
 
@@ -96,7 +96,7 @@ const keyed = (id: string) => ({ producer: "shop", id, key: id.slice(0, 1), payl
 test("a retried message is processed before the messages that waited behind it", async (t) => {
   const { store, pool, admin } = await testStore(t);
   await effectTable(pool);
-  const inbox = createInbox({ store, consumer, retry: { delayMs: 1, maxAttempts: 1 } });
+  const inbox = new TestRoute({ store, consumer, retry: { delayMs: 1, maxAttempts: 1 } });
   let broken = true;
   const handler: MessageHandler = async (message, context) => {
     if (broken && message.id === "a1") throw new Error("not yet");
@@ -124,14 +124,14 @@ test("entries with one key are processed in the order in which they arrived, wha
   for (const id of ids) await put(store, id, { key: "k" });
   for (const id of ["m3", "m5", "m1"]) await admin.decide("retry", await entryId(store, id), ann);
   await admin.decideMany("retry", { key: "k" }, { ...ann, expected: 2 });
-  await createInbox({ store, consumer }).work(recordEffect, { untilDrained: true }).finished;
+  await new TestRoute({ store, consumer }).work(recordEffect, { untilDrained: true }).finished;
   assert.deepEqual(await effectsInOrder(pool), ids);
 });
 
 test("after a discard the messages behind it are processed", async (t) => {
   const { store, pool, admin } = await testStore(t);
   await effectTable(pool);
-  const inbox = createInbox({ store, consumer });
+  const inbox = new TestRoute({ store, consumer });
   const handler: MessageHandler = async (message, context) => {
     if (message.id === "a1") throw new PermanentError("never");
     await recordEffect(message, context);
@@ -146,7 +146,7 @@ test("after a discard the messages behind it are processed", async (t) => {
 test("what fails again waits for another decision, so nothing is retried forever", async (t) => {
   const { store, pool, admin } = await testStore(t);
   await effectTable(pool);
-  const inbox = createInbox({ store, consumer, retry: { delayMs: 1, maxAttempts: 2 } });
+  const inbox = new TestRoute({ store, consumer, retry: { delayMs: 1, maxAttempts: 2 } });
   let runs = 0;
   const failing: MessageHandler = () => {
     runs++;
@@ -201,7 +201,7 @@ test(
     }
     const [left] = await admin.decisions();
     assert.ok(left!.done >= 1_000 && left!.done < count, `${left!.done} done`);
-    await using work = createInbox({ store, consumer }).work(recordEffect);
+    await using work = new TestRoute({ store, consumer }).work(recordEffect);
     await until(pool, `(select count(*) from applied) = ${count}`);
     await work.stop();
     const [done] = await admin.decisions();
@@ -223,7 +223,7 @@ test("a decision that nobody carries out is finished by a running relay", async 
   await refusing.stop();
   await decideMany(place.store, "retry", {}, ann, 2);
   const arrived: string[] = [];
-  await startRelay(t, place, { there: ({ id }) => void arrived.push(id) });
+  await startRelay(t, place, { there: ({ id }) => (arrived.push(id), sent()) });
   await untilHolds(() => arrived.length === 2);
   assert.equal((await admin.decisions())[0]!.done, 2);
 });

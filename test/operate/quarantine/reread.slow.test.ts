@@ -1,46 +1,38 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test, type TestContext } from "node:test";
-import { httpReceiver } from "../../../src/http.ts";
 import { createItemReader } from "../../../src/message/formats/read-items.ts";
-import {
-  createAdmin,
-  createInbox,
-  formats,
-  PermanentError,
-  postgres,
-  type MessageHandler,
-} from "../../../src/index.ts";
+import { createAdmin, formats, PermanentError, postgres, type MessageHandler } from "../../../src/index.ts";
 import type { Format, RawDelivery } from "../../../src/message/formats/format.ts";
 import { decodeAll } from "../../../src/message/formats/undecoded.ts";
 import { fateOf } from "../../../src/store/quarantine/fate.ts";
 import type { PostgresOptions } from "../../../src/store/postgres.ts";
 import { tenantDatabase } from "../../inbox/many-schemas/support.ts";
 import { listSource } from "../../inbox/waiting/support.ts";
-import { onTestEnd } from "../../support/cleanup.ts";
 import { moveHorizon } from "../../support/horizon.ts";
 import { keepLog } from "../../support/log.ts";
 import { testPool } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
 import { ann, codeOf, consumer, testStore } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 async function shop(t: TestContext, options: Pick<PostgresOptions, "payloadKeys"> = {}) {
   const made = await testStore(t, options);
   const { store, admin } = made;
   const { logger, logged } = keepLog();
-  const inbox = createInbox({ store, consumer, logger });
+  const inbox = new TestRoute({ store, consumer, logger });
+  const refunds = new TestRoute({ store, consumer, logger, route: "refunds" });
   const applied: string[] = [];
   const handler: MessageHandler = (one) =>
     void applied.push([one.tenant, one.producer, one.id, one.key, one.text()].filter(Boolean).join(" "));
   return {
     ...made,
-    ...{ inbox, applied, handler, logged, logger },
+    ...{ inbox, refunds, applied, handler, logged, logger },
     /** Reads deliveries as a source does, and processes them. */
     async receive(format: Format, ...deliveries: readonly RawDelivery[]) {
       const reader = createItemReader(format);
       for (const delivery of deliveries)
-        for (const one of await decodeAll(reader.read(delivery)))
-          await inbox.process(one, handler, { source: "orders" });
+        for (const one of await decodeAll(reader.read(delivery))) await inbox.process(one, handler);
     },
     async retryAll() {
       const expected = await admin.countQuarantine({ code: "malformed" }, "retry");
@@ -163,11 +155,11 @@ test("a delivery that is older than the ids is late, because a copy may have bee
   assert.deepEqual([applied, await codes()], [[], ["late"]]);
 });
 
-test("only a worker of the delivery's source reads it, and not after a discard", async (t) => {
-  const { receive, retryAll, inbox, handler, applied, admin } = await shop(t);
+test("only a worker of the delivery's route reads it, and not after a discard", async (t) => {
+  const { receive, retryAll, inbox, refunds, handler, applied, admin } = await shop(t);
   await receive(broken, { body: '{"id":"p-1"}' }, { body: '{"id":"p-2"}' });
   await retryAll();
-  await inbox.work(handler, { format: byField, sources: ["refunds"], untilDrained: true }).finished;
+  await refunds.work(handler, { format: byField, untilDrained: true }).finished;
   assert.deepEqual(applied, []);
   const [second, first] = await admin.listQuarantine();
   await admin.decide("discard", second!.id, ann);
@@ -183,7 +175,9 @@ test("three running workers with one connection each read every delivery once", 
   const workers = [];
   for (let i = 0; i < 3; i++) {
     const store = postgres(await testPool(t, { url, schema, max: 1 }), { schema });
-    workers.push(createInbox({ store, consumer, logger }).work(handler, { format: byField, listen: false }));
+    workers.push(
+      new TestRoute({ store, consumer, logger }).work(handler, { format: byField, listen: false }),
+    );
   }
   await retryAll();
   await until(async () => applied.length >= 20 && (await codes()).length === 10);
@@ -192,14 +186,17 @@ test("three running workers with one connection each read every delivery once", 
 });
 
 test("the worker of an HTTP receiver reads a request again, with its headers", async (t) => {
-  const { inbox, handler, retryAll, applied } = await shop(t);
+  const { store, logger, handler, retryAll, applied } = await shop(t);
   const { state, format } = registry(formats.header({ idHeader: "event-id", producer: "shop" }));
-  const receiver = httpReceiver({ inbox, handler, identity: format, verify: () => true });
+  const route = new TestRoute({ store, consumer, logger, format, webhook: { verify: () => true } }).open(
+    handler,
+  );
+  const receiver = route.receiver();
   const request = { method: "POST", body: encoded({ n: 1 }), headers: { "event-id": "e-1" } };
   await receiver(new Request("http://localhost/hooks", request));
   state.is = "complete";
   assert.deepEqual(await retryAll(), [1, 0]);
-  await receiver.work({ untilDrained: true }).finished;
+  await route.work({ untilDrained: true }).finished;
   await receiver(new Request("http://localhost/hooks", request));
   assert.deepEqual(applied, ['shop e-1 {"n":1}']);
 });
@@ -230,7 +227,7 @@ test("a worker that does what is due reads a retried delivery, and applies it in
 test("with a schema for each tenant, a delivery that is read again is applied in the schema of its tenant", async (t) => {
   const { pool } = await tenantDatabase(t, ["north"]);
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}`, schemas: "tenant_*" });
-  const inbox = createInbox({ store, consumer, logger: keepLog().logger });
+  const inbox = new TestRoute({ store, consumer, logger: keepLog().logger });
   const handler: MessageHandler = (_, { tx }) =>
     tx.query("update account set balance = balance + 5 where id = 'a0'");
   await inbox.process(createItemReader(broken).read({ body: '{"id":"p-1"}', tenant: "north" })[0]!, handler);
@@ -256,13 +253,12 @@ test("a retry of all leaves out a delivery with the bytes of one that was repair
   assert.equal(applied.length, 3, "a person may know that it is another message");
 });
 
-test("a run does not read the delivery of another source with its own format, although it handles that source's messages", async (t) => {
-  const { receive, retryAll, inbox, handler, applied, codes } = await shop(t);
-  await inbox.acceptFrom({ ...listSource([]), name: "orders", format: broken }).finished;
+test("a run does not read the delivery of another route with its own format", async (t) => {
+  const { receive, retryAll, refunds, handler, applied, codes } = await shop(t);
   await receive(broken, { body: '{"id":"p-1"}' });
   await retryAll();
   const format = formats.json({ idPath: "/id", producer: "bank" });
-  await inbox.run({ ...listSource([]), name: "refunds", format }, handler).finished;
+  await refunds.run({ ...listSource([]), name: "refunds", format }, handler).finished;
   assert.deepEqual([applied, await codes()], [[], ["malformed"]]);
 });
 
@@ -274,24 +270,4 @@ test("erase reaches the entry of a delivery that was read again", async (t) => {
   await admin.erase(consumer, { tenant: "", producer: "shop", id: "p-1" }, ann);
   const [entry] = await admin.listQuarantine({ status: "all" });
   assert.deepEqual([entry!.key, entry!.error], [undefined, "erased"]);
-});
-
-test("an archive is no longer failing once it has read its deliveries again", async (t) => {
-  const { inbox, admin, retryAll } = await shop(t);
-  const reader = createItemReader(broken);
-  const unreadable = Array.from({ length: 30 }, (_, n) => reader.read({ body: `{"id":"p-${n}"}` })).flat();
-  const archive = inbox.acceptFrom({
-    ...listSource([]),
-    format: byField,
-    start: async (intake) =>
-      void intake.deliver(unreadable.map((received) => ({ received, redelivered: false }))),
-    settle: async () => undefined,
-  });
-  onTestEnd(t, async () => void (await archive.stop()));
-  const state = async () => (await admin.consumers())[0]?.state;
-  await until(async () => (await admin.countQuarantine()) === 30 && (await state()) === "failing");
-  assert.deepEqual(await retryAll(), [30, 0]);
-  await until(async () => (await admin.countWaiting()) === 30);
-  await archive.stop();
-  assert.notEqual(await state(), "failing");
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import postgresJs from "postgres";
-import { createAdmin, createInbox, postgres, quarantine } from "../../../src/index.ts";
+import { createAdmin, postgres, quarantine } from "../../../src/index.ts";
 import { reconcile } from "../../../src/operate/reconcile/reconcile.ts";
 import { sentInbox, sentQuery } from "../../../src/operate/reconcile/sent-query.ts";
 import type { SentMessage, SentSource } from "../../../src/operate/reconcile/sent.ts";
@@ -10,6 +10,7 @@ import { pgbouncerPath, startPgbouncer } from "../../support/pgbouncer.ts";
 import { testPool } from "../../support/postgres.ts";
 import { requireOrSkip } from "../../support/require-or-skip.ts";
 import { hoursAgo, ledgerCase } from "./ledger-case.ts";
+import { TestRoute } from "../../support/route.ts";
 
 interface Listed {
   readonly id: string;
@@ -88,7 +89,7 @@ test("two lists whose exclusive or is the same are not the same: a copy twice, a
 
 test("tells apart what waits, is in quarantine, is discarded, or was deleted by hand", async (t) => {
   const { pool, store, compare } = await ledgerCase(t);
-  const inbox = createInbox({ store, consumer: "accounting" });
+  const inbox = new TestRoute({ store, consumer: "accounting" });
   const message = (id: string) => ({ producer: "payments", id, payload: id });
   await inbox.process(message("done"), async () => undefined);
   await inbox.accept(message("stored"));

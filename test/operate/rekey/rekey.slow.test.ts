@@ -19,8 +19,9 @@ import { onTestEnd } from "../../support/cleanup.ts";
 import { ownServer, testDatabase } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
 import { keysOf } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
-const { createAdmin, createInbox, postgres } = today;
+const { createAdmin, postgres } = today;
 const ann = { by: "ann", why: "leaked" };
 const both = keysOf("new", "old");
 const config = resolve(import.meta.dirname, "../../cli/handlers/rotated-keys.ts");
@@ -139,7 +140,7 @@ for (const release of ["1416288", ...releasesFrom("c6d1c702")] as const)
     const encrypted = postgres(pool, { schema, payloadKeys: keysOf("new") });
     const result = await rekey(encrypted, { resealer, decider: ann });
     assert.deepEqual([keysIn(result), result.unencrypted > 0], [["new"], true]);
-    await storedCases["encrypted payloads"]!({ ...openShop(database), encrypted });
+    await storedCases["encrypted payloads"]!(openShop(database, keysOf("new")));
   });
 
 for (const way of ["process", "accept"] as const)
@@ -292,7 +293,7 @@ test("many schemas and their detours get one answer, which names what was not se
     tenant_b: "shop#fix",
   })) {
     const store = postgres(pool, { schema, payloadKeys: keysOf("old") });
-    await createInbox({ store, consumer }).accept({ ...order("1"), tenant: "a" });
+    await new TestRoute({ store, consumer }).accept({ ...order("1"), tenant: "a" });
   }
   assert.match((await inbox("--schema", "tenant_a")).stderr, /Not searched: the schemas "inbox", "tenant_b"/);
   const failed = await inbox("--schema", "tenant_a,tenant_c");

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
-import { createAdmin, createInbox, quarantine } from "../../../src/index.ts";
+import { createAdmin, quarantine } from "../../../src/index.ts";
 import { rejectMessage } from "../../../src/message/reject-message.ts";
 import { projection } from "../../../src/operate/replay/policy.ts";
 import { runHere } from "../../cli/in-process.ts";
@@ -12,18 +12,26 @@ import { testTopic } from "../../brokers/kafka/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { lineOf, messageOf, payments, record, testReplay, type TestReplay } from "./support.ts";
+import { moduleHead } from "../../cli/consumer-module.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const handler = `
-export const options = { consumer: "accounting", handlerVersion: "9" };
 export default async ({ id }, { tx }) => {
   await tx.query("insert into done values ('handler', $1)", [id]);
 };
 `;
 
+/** A consumer with the route that `testReplay` has. Its own handler must not run. */
+const declaring = (name: string, schema: string, format: string): string => `${moduleHead}
+const events = { format: ${format}, handler: () => Promise.reject(new PermanentError("not this handler")) };
+export default defineConsumer({ name: "${name}", schema: "${schema}", pool, handlerVersion: "9", routes: { events } });`;
+
 interface Case extends TestReplay {
   readonly inboxCommand: (...args: readonly string[]) => Promise<RunResult>;
   readonly answering: (answers: readonly string[], ...args: readonly string[]) => Promise<RunResult>;
   readonly handler: string;
+  /** Writes the module of a consumer, and returns the flag that names it. */
+  readonly moduleOf: (name?: string, format?: string) => readonly string[];
   readonly file: (name: string, text: string) => string;
 }
 
@@ -43,6 +51,10 @@ async function testCase(t: TestContext, more: Readonly<Record<string, string>> =
     ...at,
     file,
     handler: file("handler.mjs", handler),
+    moduleOf: (
+      name = "accounting",
+      format = 'formats.json({ idPath: "/id", producer: "shop", keyPath: "/account" })',
+    ) => ["--module", file(`${name}.mjs`, declaring(name, at.schema, format))],
     inboxCommand: (...args) => runHere(withSchema(args), { env }),
     answering: (answers, ...args) => runHere(withSchema(args), { env, answers }),
   };
@@ -53,38 +65,37 @@ const linesOf = (count: number): string =>
     .map((one) => `${lineOf(one)}\n`)
     .join("");
 
-const named = ["--id-path", "id", "--producer", "shop", "--key-path", "account"];
 const why = ["--by", "ann", "--why", "the sums were wrong"];
 
 test("inbox replay run prints a warning of its plan only once", async (t) => {
-  const { store, inboxCommand, handler: module, file } = await testCase(t);
+  const { store, inboxCommand, handler: module, moduleOf, file } = await testCase(t);
   const unreadable = rejectMessage({ code: "malformed", text: "No id.", bytes: Buffer.from("?") });
-  await createInbox({ store, consumer: "accounting", logger: keepLog().logger }).accept(unreadable);
-  const source = ["--source", file("all.ndjson", linesOf(1)), ...named];
-  const rebuild = ["--of", "accounting", "--rebuild-as", "view", "--at-most", "1"];
+  await new TestRoute({ store, consumer: "accounting", logger: keepLog().logger }).accept(unreadable);
+  const source = ["--source", file("all.ndjson", linesOf(1)), ...moduleOf()];
+  const rebuild = ["--of", "accounting", "--rebuild-as", "view", "--at-most", "1", "--allow-doubts"];
   const { stderr } = await inboxCommand("run", module, ...rebuild, ...source, ...why);
   assert.match(stderr, /1 applied/);
-  assert.equal(stderr.match(/could not read a delivery/g)?.length, 1);
+  assert.equal(stderr.match(/could not read these deliveries/g)?.length, 1);
 });
 
 test("inbox replay run needs a policy, a source, a handler, a confirmation and a reason", async (t) => {
-  const { inboxCommand, handler: module, file, column } = await testCase(t);
-  const source = ["--source", file("all.ndjson", linesOf(3)), ...named];
+  const { inboxCommand, handler: module, moduleOf, file, column } = await testCase(t);
+  const source = ["--source", file("all.ndjson", linesOf(3)), ...moduleOf()];
   const rebuild = ["--of", "accounting", "--rebuild-as", "view"];
   for (const [args, text] of [
     [[module, "--of", "accounting", ...source, "--at-most", "9", ...why], /needs one policy/],
-    [[module, ...rebuild, "--at-most", "9", ...why], /--source, --stored or --kafka/],
+    [[module, ...rebuild, ...moduleOf(), "--at-most", "9", ...why], /--source, --stored or --kafka/],
     [[module, ...rebuild, ...source, ...why], /Confirm this with --at-most 3/],
     [
       [module, ...rebuild, ...source, "--at-most", "2", ...why],
       /3 messages would run.*more than --at-most 2/,
     ],
     [[module, ...rebuild, ...source, "--at-most", "3", "--by", "ann"], /reason/],
-    [[module, "--rebuild-as", "view", ...source, "--at-most", "9", ...why], /with --of/],
+    [[module, ...rebuild, ...source.slice(0, 2), "--at-most", "9", ...why], /declares a consumer/],
     [[module, ...rebuild, "--compensate", "m", ...source, ...why], /one policy/],
-    [[...rebuild, ...source, ...why], /module with the handler/],
+    [[...rebuild, ...source, ...why], /a second time/],
     [[module, ...rebuild, "--effects", "send", ...source, ...why], /needs --compensate/],
-    [[module, ...rebuild, "--source", "-", ...named, ...why], /more than once/],
+    [[module, ...rebuild, "--source", "-", ...moduleOf(), ...why], /more than once/],
     [[module, "--projection", "balances", ...source, ...why], /balances@3/],
   ] as const) {
     const { code, stderr } = await inboxCommand("run", ...args);
@@ -95,9 +106,9 @@ test("inbox replay run needs a policy, a source, a handler, a confirmation and a
     "run",
     module,
     "--of",
-    "a",
+    "accounting",
     "--rebuild-as",
-    "a",
+    "accounting",
     ...source,
     "--at-most",
     "9",
@@ -110,9 +121,9 @@ test("inbox replay run needs a policy, a source, a handler, a confirmation and a
 });
 
 test("a dry run says what a run does, and the list says who did it", async (t) => {
-  const { inbox, inboxCommand, answering, handler: module, file, column } = await testCase(t);
+  const { inbox, inboxCommand, answering, handler: module, moduleOf, file, column } = await testCase(t);
   await inbox.processBatch(payments(12).map(messageOf), record("original") as never);
-  const source = ["--source", file("all.ndjson", linesOf(20)), ...named];
+  const source = ["--source", file("all.ndjson", linesOf(20)), ...moduleOf()];
   const fix = ["--of", "accounting", "--compensate", "fix-1"];
   const plan = await inboxCommand("run", "--dry-run", ...fix, ...source);
   assert.match(plan.stdout, /would run +12/);
@@ -157,13 +168,13 @@ test("a dry run says what a run does, and the list says who did it", async (t) =
 });
 
 test("a rebuild names what was discarded, and what its source lacks", async (t) => {
-  const { store, inbox, inboxCommand, handler: module, file } = await testCase(t);
+  const { store, inbox, inboxCommand, handler: module, moduleOf, file } = await testCase(t);
   await inbox.processBatch(payments(3).map(messageOf), ({ id }) =>
     id === "p-0" ? quarantine("a test") : [],
   );
   const admin = createAdmin({ store });
   await admin.decide("discard", (await admin.listQuarantine())[0]!.id, { by: "ann", why: "a test" });
-  const source = ["--source", file("two.ndjson", linesOf(2)), ...named];
+  const source = ["--source", file("two.ndjson", linesOf(2)), ...moduleOf()];
   const rebuild = ["--of", "accounting", "--rebuild-as", "view", "--at-most", "1"];
   const { stderr } = await inboxCommand("run", module, ...rebuild, ...source, ...why);
   assert.match(stderr, /Done: 1 message, 1 applied, left out: 1 discarded\./);
@@ -171,7 +182,7 @@ test("a rebuild names what was discarded, and what its source lacks", async (t) 
 });
 
 test("a projection is replayed from stored bodies and retires the version before", async (t) => {
-  const { inboxWith, inboxCommand, handler: module, column } = await testCase(t);
+  const { inboxWith, inboxCommand, handler: module, moduleOf, column } = await testCase(t);
   const all = payments(15).map(messageOf);
   await inboxWith({ consumer: "archive" }).accept(all);
   await inboxWith({ consumer: projection("balances", 2) }).processBatch(all, record("v2") as never);
@@ -182,6 +193,7 @@ test("a projection is replayed from stored bodies and retires the version before
   assert.equal((await inboxCommand(...retire, ...why)).code, 1);
   const run = await inboxCommand(
     ...["run", module, "--projection", "balances@3", "--stored", "archive", "--at-most", "15", ...why],
+    ...moduleOf("balances@2"),
   );
   assert.equal(run.code, 0, run.stderr);
   assert.deepEqual(await column("select count(*)::int from done where consumer = 'handler'"), [15]);
@@ -200,6 +212,7 @@ test("a topic is replayed by the command, and planned before", async (t) => {
   const {
     inboxCommand,
     handler: module,
+    moduleOf,
     column,
   } = await testCase(t, { KAFKA_BROKERS: topic.brokers.join(",") });
   const rebuild = [
@@ -209,8 +222,7 @@ test("a topic is replayed by the command, and planned before", async (t) => {
     "view",
     "--kafka",
     topic.topic,
-    "--id-header",
-    "message-id",
+    ...moduleOf("accounting", 'formats.header({ idHeader: "message-id", producer: "payments" })'),
   ];
   const group = ["--kafka-group", topic.groupId];
   const nobody = await inboxCommand("run", "--dry-run", ...rebuild);
@@ -234,12 +246,12 @@ test("every command of replay has its help", async () => {
 });
 
 test("a replay that runs again exits with 0 once its quarantine is decided", async (t) => {
-  const { store, inboxWith, inboxCommand, handler: module, file } = await testCase(t);
+  const { store, inboxWith, inboxCommand, handler: module, moduleOf, file } = await testCase(t);
   const admin = createAdmin({ store });
   const decider = { by: "ann", why: "a typo" };
   await inboxWith({ consumer: "accounting" }).process(messageOf(payments(1)[0]!), () => quarantine("a typo"));
   await admin.repair("1", { payload: "{}" }, decider);
-  const source = ["--source", file("all.ndjson", linesOf(2)), ...named, "--at-most", "2"];
+  const source = ["--source", file("all.ndjson", linesOf(2)), ...moduleOf(), "--at-most", "2"];
   const run = () =>
     inboxCommand("run", module, "--of", "accounting", "--rebuild-as", "view", ...source, ...why);
   assert.deepEqual([(await run()).code, (await run()).code], [3, 3]);

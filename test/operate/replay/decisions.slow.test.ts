@@ -4,9 +4,9 @@ import test, { type TestContext } from "node:test";
 import { codeOf } from "../../../src/errors.ts";
 import { createAdmin, formats, quarantine, type MessageHandler } from "../../../src/index.ts";
 import { rejectMessage } from "../../../src/message/reject-message.ts";
-import { compareSuccessor, planReplay, replayFile, retire } from "../../../src/replay.ts";
+import { compareSuccessor, retire } from "../../../src/replay.ts";
 import { moveHorizon } from "../../support/horizon.ts";
-import { lineOf, messageOf, payments, testReplay, why, type Payment } from "./support.ts";
+import { lineOf, messageOf, payments, testReplay, why, type Payment, fileOf } from "./support.ts";
 
 const history = [
   { id: "good", account: "a", amount: 5 },
@@ -36,9 +36,9 @@ async function decided(t: TestContext) {
 }
 
 test("a projection leaves out what was discarded, and waits for a decision about what was repaired", async (t) => {
-  const { store, admin, entryOf, replay, source, handler, amounts } = await decided(t);
-  const plan = await planReplay({ store, policy: version(3), source });
-  assert.deepEqual([plan.wouldRun, plan.skipped.stored, plan.conflicting], [1, 1, 1]);
+  const { store, admin, entryOf, replay, source, handler, amounts, plan } = await decided(t);
+  const planned = await plan({ policy: version(3), source });
+  assert.deepEqual([planned.wouldRun, planned.skipped.stored, planned.conflicting], [1, 1, 1]);
   const { counts } = await replay({ policy: version(3), source, handler }).finished;
   assert.deepEqual([amounts, counts.skipped.stored, counts.rejected], [[5], 1, 1]);
   assert.equal(await retire(store, { ...names, ...why }).catch(codeOf), "not-caught-up");
@@ -74,31 +74,6 @@ test("a repaired message that waited behind another one is not applied as it arr
   }
 });
 
-test("a discarded unreadable delivery that waited behind another message is not applied by the next run", async (t) => {
-  const { store, inbox, replay, lines } = await testReplay(t);
-  const admin = createAdmin({ store });
-  const frauds = ["first", "second"].map((id) => ({ id, account: "a", amount: 900 }));
-  async function discardOpen(consumer: string): Promise<void> {
-    for (const { id } of await admin.listQuarantine({ consumer, status: "open" }))
-      await admin.decide("discard", id, why);
-  }
-  for (const fraud of frauds)
-    await inbox.process(
-      rejectMessage({ code: "malformed", text: "No id.", bytes: Buffer.from(lineOf(fraud)) }),
-      () => [],
-    );
-  await discardOpen("accounting");
-
-  const applied: string[] = [];
-  const policy = { kind: "rebuild", of: "accounting", consumer: "view" } as const;
-  for (let run = 0; run < 2; run++) {
-    await replay({ policy, source: lines("log.ndjson", frauds), handler: ({ id }) => void applied.push(id) })
-      .finished;
-    await discardOpen("view");
-  }
-  assert.deepEqual(applied, []);
-});
-
 const envelopes = {
   decoded: {
     wrap: (list: readonly Payment[]) => list.map((one) => `v2${lineOf(one)}`),
@@ -119,12 +94,12 @@ const envelopes = {
         const { id, account: partitionkey } = data;
         return JSON.stringify({ specversion: "1.0", id, source: "shop", type: "paid", partitionkey, data });
       }),
-    identity: "cloudevents" as const,
+    identity: formats.cloudevents(),
   },
 };
 
 for (const [name, { wrap, identity }] of Object.entries(envelopes))
-  test(`decisions about unreadable deliveries hold for their ${name} messages, also behind a key`, async (t) => {
+  test(`decisions about unreadable deliveries stop a rebuild of their ${name} messages`, async (t) => {
     const { store, inbox, replay, path } = await testReplay(t);
     const admin = createAdmin({ store });
     const frauds = wrap(["first", "second"].map((id) => ({ id, account: "a", amount: 900 })));
@@ -142,15 +117,20 @@ for (const [name, { wrap, identity }] of Object.entries(envelopes))
     await inbox.work(() => [], { untilDrained: true }).finished;
 
     writeFileSync(path("log.ndjson"), `${[...frauds, typo, onlyUnwrapped].join("\n")}\n`);
-    const source = replayFile({ from: path("log.ndjson"), identity });
+    const source = fileOf(path("log.ndjson"));
     const policy = { kind: "rebuild", of: "accounting", consumer: "view" } as const;
     const applied: string[] = [];
-    for (const expected of [["first", "typo"], ["second"], []]) {
-      await replay({ policy, source, handler: ({ id }) => void applied.push(id) }).finished;
-      const open = await admin.listQuarantine({ consumer: "view", status: "open" });
-      assert.deepEqual([applied, open.map(({ messageId }) => messageId).sort()], [["good"], expected]);
-      for (const { id } of open) await admin.decide("discard", id, why);
-    }
+    const { finished } = replay({
+      policy,
+      source,
+      format: identity,
+      handler: ({ id }) => void applied.push(id),
+    });
+    await assert.rejects(finished, {
+      code: "replay-refused",
+      message: /from them: "first", "second", "typo"\./,
+    });
+    assert.deepEqual(applied, []);
   });
 
 test("a rebuild leaves out a discarded message whose entry is purged", async (t) => {
@@ -245,14 +225,11 @@ test("a successor only overrules the repair of a conflict if it has applied that
 });
 
 test("what a replay could not read is not retried past the decisions of the original", async (t) => {
-  const { admin, inboxWith, replay, source, path, handler, amounts } = await decided(t);
-  const broken = replayFile({
-    from: path("log.ndjson"),
-    identity: formats.custom(() => {
-      throw new Error("No such schema.");
-    }),
+  const { admin, inboxWith, replay, source, handler, amounts } = await decided(t);
+  const broken = formats.custom(() => {
+    throw new Error("No such schema.");
   });
-  await replay({ policy: version(3), source: broken, handler }).finished;
+  await replay({ policy: version(3), source, format: broken, handler }).finished;
   const live = inboxWith({ consumer: names.successor });
   const bytes = Buffer.from(lineOf({ id: "live", account: "d", amount: 1 }));
   await live.process(rejectMessage({ code: "malformed", text: "No such schema.", bytes }), handler);

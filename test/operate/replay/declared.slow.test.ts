@@ -3,12 +3,13 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
-import { createInbox, defineConsumer, formats, ndjson, quarantine, sent, sql } from "../../../src/index.ts";
+import { defineConsumer, formats, ndjson, quarantine, sent, sql } from "../../../src/index.ts";
 import { planReplay, replay, replayFile, type RouteReplayOptions } from "../../../src/replay.ts";
 import { runHere } from "../../cli/in-process.ts";
 import { books, message, shop } from "../../consumer/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { why } from "./support.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const format = formats.json({ idPath: "/id", producer: "shop", tenantFrom: { path: "/tenant" } });
 const policy = { kind: "rebuild", of: "shop", consumer: "view" } as const;
@@ -79,9 +80,8 @@ test("stored messages reach only their own route's handler, and a name without a
       },
     }),
   );
-  const archive = createInbox({ store, consumer: "archive" });
-  await archive.accept(message("p"), { source: "payments" });
-  await archive.accept(message("r"), { source: "refunds" });
+  await new TestRoute({ store, consumer: "archive", route: "payments" }).accept(message("p"));
+  await new TestRoute({ store, consumer: "archive", route: "refunds" }).accept(message("r"));
   const run = (route: "payments" | "refunds") =>
     replay({ consumer, route, policy, source: { stored: "archive" }, ...why }).finished;
   await run("payments");
@@ -92,7 +92,7 @@ test("stored messages reach only their own route's handler, and a name without a
   assert.deepEqual(await bookings(), ["refund: r"]);
   await run("payments");
   assert.deepEqual(await bookings(), ["refund: r", "payment: p"]);
-  await archive.accept(message("x"), { source: "sqs:other" });
+  await new TestRoute({ store, consumer: "archive", formerNames: ["sqs:other"] }).accept(message("x"));
   await assert.rejects(run("payments"), {
     code: "replay-refused",
     message: /"sqs:other", which no route has/,
@@ -187,9 +187,8 @@ test("a replay of stored messages refuses those without a schema, until it is to
   const consumer = closing(
     defineConsumer({ ...options, name: "view", schema: ({ tenant }) => `tenant_${tenant}`, routes }),
   );
-  const archive = createInbox({ store, consumer: "archive" });
-  for (const tenant of ["a", "b"])
-    await archive.accept({ ...message(tenant), tenant }, { source: "payments" });
+  const archive = new TestRoute({ store, consumer: "archive", route: "payments" });
+  for (const tenant of ["a", "b"]) await archive.accept({ ...message(tenant), tenant });
   const given = {
     consumer,
     route: "payments",

@@ -4,7 +4,6 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import test from "node:test";
 import { testTopic } from "../../brokers/kafka/support.ts";
-import { createInbox } from "../../../src/compat/inference/create-inbox.ts";
 import { projection } from "../../../src/operate/replay/policy.ts";
 import { runHere } from "../../cli/in-process.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
@@ -14,6 +13,7 @@ import { exampleDatabase, examplesOf, inlineCodeOf, runExample } from "../../sup
 import { withModule } from "../../brokers/documented-programs.ts";
 import { postgres } from "../../../src/store/postgres.ts";
 import { accounting, fix } from "./documented-modules.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const page = "docs/operations/replay.md";
@@ -50,7 +50,7 @@ test("every command of docs/operations/replay.md does what the page says", async
     ["accounting", "3", 5],
     [projection("balances", 2), "1", 5],
   ] as const) {
-    const inbox = createInbox({ store, consumer, handlerVersion });
+    const inbox = new TestRoute({ store, consumer, handlerVersion });
     await inbox.processBatch(
       payments.slice(0, count).map((one) => ({ producer: "shop", id: one.id, payload: JSON.stringify(one) })),
       () => undefined,
@@ -61,8 +61,8 @@ test("every command of docs/operations/replay.md does what the page says", async
   onTestEnd(t, () => process.chdir(back));
   const commands = [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)]
     .flatMap(([, block = ""]) => block.split("\n"))
-    // See test/history/commands for the history.
-    .filter((line) => line !== "" && !line.includes("--history"));
+    // See test/history/commands for the history, and recipes.slow.test.ts for an archive.
+    .filter((line) => line !== "" && !/--history|--stored/.test(line));
   assert.equal(commands.length, 6);
   const outputs: string[] = [];
   for (const line of commands) {

@@ -16,7 +16,7 @@ test("a policy holds for the context of around, and for an outbox of the applica
   const { counts } = await replay({
     policy: { ...rebuild, effects: "drop" },
     source: lines("log.ndjson", payments(3)),
-    inbox: { around: (context, next) => current.run(context, next) },
+    changes: { around: (context, next) => current.run(context, next) },
     async handler({ id }, { tx }) {
       current.getStore()!.outbox.send({ destination: "mail", json: {} });
       current.getStore()!.afterCommit(() => callbacks++);

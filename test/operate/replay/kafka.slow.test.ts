@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { MessageHandler } from "../../../src/inbox/handler.ts";
-import { planReplay } from "../../../src/replay.ts";
 import {
   replayKafka,
   type KafkaOffsetsAdmin,
@@ -10,6 +9,7 @@ import {
 import { loadConfluent } from "../../support/services/confluent.ts";
 import { clients, identity, testTopic } from "../../brokers/kafka/support.ts";
 import { testReplay } from "./support.ts";
+import { type ForSource } from "../../../src/replay.ts";
 
 /** The part of the package's second API that tells where topics begin and end. */
 interface ConfluentKafkajs {
@@ -21,6 +21,11 @@ interface ConfluentKafkajs {
 }
 
 const rebuild = { kind: "rebuild", of: "accounting", consumer: "view" } as const;
+/** The topics as the source of a route with their format. */
+const fromKafka = (options: Omit<ReplayKafkaOptions, "identity">) => ({
+  format: identity,
+  source: (route: ForSource) => replayKafka({ ...options, ...route }),
+});
 const ids = (from: number, to: number): string[] =>
   Array.from({ length: to - from }, (_, at) => `m-${from + at}`);
 
@@ -28,7 +33,7 @@ test("a topic is replayed from a time to its end as of the start, goes on after 
   const at = await testTopic(t, { numPartitions: 2 });
   if (at === undefined) return;
   const client = await clients["kafkajs"]!(t, at);
-  const { replay, column, store } = await testReplay(t);
+  const { replay, column, plan } = await testReplay(t);
   const publish = (list: readonly string[]): Promise<void> =>
     at.publish(list.map((id, n) => ({ id, partition: n % 2 })));
   await publish(ids(0, 10));
@@ -49,19 +54,19 @@ test("a topic is replayed from a time to its end as of the start, goes on after 
     partitions: [{ partition: 0, offset: "3" }],
   });
 
-  const options: ReplayKafkaOptions = {
-    ...{ client: client!, admin: at.admin, topics: [at.topic], groupId: at.groupId, identity },
+  const options = {
+    ...{ client: client!, admin: at.admin, topics: [at.topic], groupId: at.groupId },
     from,
   };
-  const source = replayKafka(options);
-  const plan = await planReplay({ store, policy: rebuild, source });
-  assert.deepEqual([plan.wouldRun, plan.unreadable], [30, 0]);
+  const topics = fromKafka(options);
+  const planned = await plan({ policy: rebuild, ...topics });
+  assert.deepEqual([planned.wouldRun, planned.unreadable], [30, 0]);
   assert.equal(await at.committed(), -1, "the plan leaves no offsets behind");
 
   let seen = 0;
   const first = replay({
     policy: rebuild,
-    source,
+    ...topics,
     messagesPerSecond: 100,
     handler: async ({ id }, { tx }) => {
       await tx.query("insert into done values ('view', $1)", [id]);
@@ -74,7 +79,7 @@ test("a topic is replayed from a time to its end as of the start, goes on after 
   });
   const stopped = await first.finished;
   assert.equal(stopped.ended, "stopped");
-  const second = await replay({ policy: rebuild, source }).finished;
+  const second = await replay({ policy: rebuild, ...topics }).finished;
   assert.equal(second.ended, "done");
   assert.equal(second.resumes, stopped.id);
   assert.ok(second.counts.duplicates <= seen && second.counts.deliveries < 40, JSON.stringify(second.counts));
@@ -89,7 +94,7 @@ test("a topic is replayed from a time to its end as of the start, goes on after 
 
   const all = await replay({
     policy: { ...rebuild, consumer: "view-2" },
-    source: replayKafka({ ...options, from: { [at.topic]: { 0: 2n, 1: 20n } } }),
+    ...fromKafka({ ...options, from: { [at.topic]: { 0: 2n, 1: 20n } } }),
     handler: () => undefined,
   }).finished;
   // 25 records in each partition now.
@@ -106,15 +111,15 @@ test("confluent: a topic is replayed with its own client and its own administrat
   await admin.connect();
   t.after(() => admin.disconnect());
   await at.publish(ids(0, 20).map((id, n) => ({ id, partition: n % 2 })));
-  const { replay, column, store } = await testReplay(t);
-  const source = replayKafka({
-    ...{ client, admin, topics: [at.topic], groupId: at.groupId, identity },
+  const { replay, column, plan } = await testReplay(t);
+  const topics = fromKafka({
+    ...{ client, admin, topics: [at.topic], groupId: at.groupId },
     from: { [at.topic]: { 0: 2n, 1: 10n } },
   });
   const handler: MessageHandler = async ({ id }, { tx }) => {
     await tx.query("insert into done values ('view', $1)", [id]);
   };
-  const { ended, counts } = await replay({ policy: rebuild, source, handler }).finished;
+  const { ended, counts } = await replay({ policy: rebuild, ...topics, handler }).finished;
   assert.deepEqual([ended, counts.applied], ["done", 8]);
   const done = await column<string>("select message_id from done");
   assert.deepEqual(
@@ -123,14 +128,13 @@ test("confluent: a topic is replayed with its own client and its own administrat
       .filter((_, n) => n % 2 === 0 && n >= 4)
       .sort(),
   );
-  const since = replayKafka({
+  const since = fromKafka({
     client,
     admin,
     topics: [at.topic],
     groupId: at.groupId,
-    identity,
     from: new Date(0),
   });
-  const plan = await planReplay({ store, policy: rebuild, source: since });
-  assert.equal(plan.wouldRun, 12);
+  const planned = await plan({ policy: rebuild, ...since });
+  assert.equal(planned.wouldRun, 12);
 });

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import { codeOf } from "../../../src/errors.ts";
-import { createAdmin, quarantine, type Inbox, type MessageHandler } from "../../../src/index.ts";
+import { createAdmin, quarantine, type MessageHandler } from "../../../src/index.ts";
 import { rejectMessage } from "../../../src/message/reject-message.ts";
-import { compareSuccessor, planReplay, type ReplayPolicy } from "../../../src/replay.ts";
+import { compareSuccessor, type ReplayPolicy } from "../../../src/replay.ts";
 import { rotate } from "../../../src/retention.ts";
 import { moveHorizon } from "../../support/horizon.ts";
 import { until } from "../../support/wait.ts";
 import { effects, lineOf, messageOf, testReplay, why, type Payment } from "./support.ts";
+import { type TestRoute } from "../../support/route.ts";
 
 const [good, fraud, typo] = [
   { id: "good", account: "a", amount: 5 },
@@ -78,23 +79,25 @@ test("a successor that has applied purged decisions differs from its consumer", 
   assert.equal((await compareSuccessor(store, { consumer: "accounting", successor: "view" })).overruled, 2);
 });
 
-test("a replay warns before it starts if an earlier release has purged", async (t) => {
-  const { decide, purge, pool, store, lines } = await shop(t);
+test("a replay is refused if an earlier release has purged, and warns if doubts are allowed", async (t) => {
+  const { decide, purge, pool, lines, plan } = await shop(t);
   const warnings: string[] = [];
   const source = lines("log.ndjson", history);
-  const plan = () => planReplay({ store, policy: rebuild, source, onWarning: (text) => warnings.push(text) });
+  const planned = (allowDoubts = false) =>
+    plan({ policy: rebuild, source, allowDoubts, onWarning: (text) => warnings.push(text) });
   await decide();
   await purge();
-  await plan();
+  await planned();
   assert.equal(warnings.length, 0);
   await pool.query(
     "insert into decision (kind, decided_by, reason, subject) values ('purge', 'ann', 'old', '{}')",
   );
-  await plan();
+  await assert.rejects(planned(), { code: "replay-refused", message: /before 0\.4\.0 purged quarantine/ });
+  await planned(true);
   assert.match(warnings.join(), /before 0\.4\.0 purged quarantine/);
 });
 
-test("a rebuild asks about a message that was discarded while its id could not be read", async (t) => {
+test("a rebuild is refused for a message that may have been discarded while its id could not be read, also after the purge", async (t) => {
   const { inbox, admin, purge, run, amounts } = await shop(t);
   for (const one of [good, fraud])
     await inbox.process(
@@ -104,8 +107,12 @@ test("a rebuild asks about a message that was discarded while its id could not b
   await admin.decideMany("discard", {}, { ...why, expected: 2 });
   await inbox.process(messageOf(good), careful);
   await purge();
-  const { counts } = await run(rebuild, [good, fraud]);
-  assert.deepEqual([amounts, counts.rejected], [[5], 1]);
+  await assert.rejects(run(rebuild, [good, fraud]), {
+    code: "replay-refused",
+    message: /from them: "fraud"\./,
+  });
+  await run(rebuild, [good]);
+  assert.deepEqual(amounts, [5]);
 });
 
 const policies = {
@@ -116,12 +123,12 @@ const policies = {
 
 for (const [name, policy] of Object.entries(policies))
   test(`a ${policy.kind} that runs again after its ids are deleted takes only what is new`, async (t) => {
-    const { inbox, run, age, amounts, store, lines } = await shop(t);
+    const { inbox, run, age, amounts, lines, plan } = await shop(t);
     await inbox.processBatch(history.map(messageOf), () => []);
     await run(policy, [good, fraud]);
     await age(name);
-    const plan = await planReplay({ store, policy, source: lines("log.ndjson", history) });
-    assert.deepEqual([plan.wouldRun, plan.applied], [1, { unknown: 2 }]);
+    const planned = await plan({ policy, source: lines("log.ndjson", history) });
+    assert.deepEqual([planned.wouldRun, planned.applied], [1, { unknown: 2 }]);
     const { counts } = await run(policy, history);
     assert.deepEqual([amounts.toSorted((a, b) => a - b), counts.duplicates], [[5, 7_000, 120_000], 2]);
   });
@@ -154,14 +161,14 @@ test("a message without a time is late if the live consumer of the replay's name
 });
 
 test("a repaired message that is retried as late still needs a decision", async (t) => {
-  const { decide, inboxWith, run, age, amounts, handler, admin, store, lines } = await shop(t);
+  const { decide, inboxWith, run, age, amounts, handler, admin, lines, plan } = await shop(t);
   await decide();
   await run(rebuild, [good]);
   const live = inboxWith({ consumer: "view" });
   await live.process(messageOf({ id: "live", account: "d", amount: 1 }), handler);
   await age("accounting");
   await age("view");
-  assert.equal((await planReplay({ store, policy: rebuild, source: lines("log.ndjson", history) })).late, 1);
+  assert.equal((await plan({ policy: rebuild, source: lines("log.ndjson", history) })).late, 1);
   assert.equal((await run(rebuild, history)).counts.late, 1);
   const entry = async () => (await admin.listQuarantine({ consumer: "view" }))[0]!.id;
   await admin.decide("apply", await entry(), why);
@@ -220,7 +227,7 @@ test("a conflict can be repaired again if its first repair was discarded", async
 
 const renamed = { consumer: "billing", formerConsumer: "accounting" };
 const withOldConsumer =
-  (old: Inbox, handler: MessageHandler): MessageHandler =>
+  (old: TestRoute, handler: MessageHandler): MessageHandler =>
   async (message, context) => {
     const { outcome } = await old.processInTransaction(context.tx, message, () => undefined);
     if (outcome === "applied") return handler(message, context);
@@ -278,7 +285,7 @@ test("a handler that marks its message as done for another consumer takes over n
 
 test("a replay with the options of a renamed consumer is no rename", async (t) => {
   const { replay, lines, handler, column } = await shop(t);
-  const inbox = { formerConsumer: "bookkeeping" };
-  await replay({ policy: rebuild, source: lines("log.ndjson", [good]), handler, inbox }).finished;
+  const changes = { formerConsumer: "bookkeeping" };
+  await replay({ policy: rebuild, source: lines("log.ndjson", [good]), handler, changes }).finished;
   assert.deepEqual(await column("select former from former_name"), []);
 });

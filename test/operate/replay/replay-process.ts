@@ -1,9 +1,9 @@
 // A replay in a process of its own, which a test kills.
 import pg from "pg";
 import { replay } from "../../../src/replay.ts";
-import { postgres } from "../../../src/store/postgres.ts";
+import { defineConsumer } from "../../../src/index.ts";
 import { sql } from "../../../src/store/statement.ts";
-import { fileOf } from "./support.ts";
+import { fileOf, paymentFormat } from "./support.ts";
 
 const { url, schema, file } = JSON.parse(process.argv[2]!) as { url: string; schema: string; file: string };
 const pool = new pg.Pool({
@@ -15,8 +15,11 @@ const pool = new pg.Pool({
 pool.on("error", () => undefined);
 process.once("disconnect", () => process.exit());
 let handled = 0;
+const routes = { payments: { format: paymentFormat, handler: () => undefined } };
+const consumer = defineConsumer({ name: "accounting", pool, schema, routes });
 const running = replay({
-  ...{ store: postgres(pool, { schema }), source: fileOf(file), by: "ann", why: "the sums were wrong" },
+  route: "payments",
+  ...{ consumer, source: fileOf(file), by: "ann", why: "the sums were wrong" },
   policy: { kind: "rebuild", of: "accounting", consumer: "view" },
   handler: (message) => {
     const { account, amount } = message.json() as { account: string; amount: number };
@@ -30,4 +33,5 @@ const running = replay({
 const report = await running.finished;
 process.send?.({ report });
 process.disconnect();
+await consumer.close();
 await pool.end();

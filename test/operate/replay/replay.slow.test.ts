@@ -4,7 +4,6 @@ import { InboxError } from "../../../src/errors.ts";
 import { identityDigest } from "../../../src/message/identity.ts";
 import { createAdmin } from "../../../src/operate/admin.ts";
 import type { ReplayMessageHandler } from "../../../src/operate/replay/handler-effects.ts";
-import { planReplay, replayStored } from "../../../src/replay.ts";
 import { listReplays } from "../../../src/store/replay/runs.ts";
 import { batch } from "../../support/route.ts";
 import { moveHorizon } from "../../support/horizon.ts";
@@ -56,9 +55,9 @@ test("a replay that is run again applies nothing again", async (t) => {
 test("a replay is refused without a policy, and without who and why", async (t) => {
   const { lines, replay, column } = await testReplay(t);
   const source = lines("all.ndjson", payments(1));
-  assert.throws(() => replay({ policy: undefined as never, source }), code("replay-refused"));
-  assert.throws(() => replay({ policy: rebuild, source, why: " " }), code("decision-needs"));
-  assert.throws(() => replay({ policy: rebuild, source, by: "" }), code("decision-needs"));
+  await assert.rejects(replay({ policy: undefined as never, source }).finished, code("replay-refused"));
+  await assert.rejects(replay({ policy: rebuild, source, why: " " }).finished, code("decision-needs"));
+  await assert.rejects(replay({ policy: rebuild, source, by: "" }).finished, code("decision-needs"));
   assert.deepEqual(await column("select count(*)::int from replay"), [0]);
 });
 
@@ -204,7 +203,7 @@ test("a correction that two operators run at once is one transition for each mes
 });
 
 test("the plan tells what would run, what is applied by which version, and what has no body, and writes nothing", async (t) => {
-  const { inboxWith, lines, replay, store, column } = await testReplay(t);
+  const { inboxWith, lines, replay, column, plan } = await testReplay(t);
   const all = payments(30);
   await inboxWith({ handlerVersion: "2" }).processBatch(
     all.slice(0, 20).map(messageOf),
@@ -217,12 +216,12 @@ test("the plan tells what would run, what is applied by which version, and what 
   await replay({
     policy: rebuild,
     source: lines("first.ndjson", all.slice(0, 5)),
-    inbox: { handlerVersion: "7" },
+    changes: { handlerVersion: "7" },
   }).finished;
   const source = lines("all.ndjson", [...all, all[3]!, { ...all[4]!, amount: 999 }]);
   const before = await column("select (m.*)::text from message m order by 1");
-  const { policy: _, source: __, ...plan } = await planReplay({ store, policy: rebuild, source });
-  assert.deepEqual(plan, {
+  const { policy: _, source: __, ...planned } = await plan({ policy: rebuild, source });
+  assert.deepEqual(planned, {
     ...{ consumer: "view", of: "accounting", effects: "refuse", wouldRun: 25, applied: { 7: 5 }, stored: 0 },
     ...{ conflicting: 0, unreadable: 0, late: 0, copies: 2 },
     skipped: { unknown: 0, stored: 0, "other-payload": 0, "other-version": 0 },
@@ -236,17 +235,17 @@ test("the plan tells what would run, what is applied by which version, and what 
       beyondHorizon: 0,
     },
   });
-  const fix = await planReplay({ store, policy: { ...correct, appliedBy: ["2"] }, source });
+  const fix = await plan({ policy: { ...correct, appliedBy: ["2"] }, source });
   assert.deepEqual([fix.wouldRun, fix.skipped.unknown], [20, 10]);
-  const ofThird = await planReplay({ store, policy: { ...correct, appliedBy: ["3"] }, source });
+  const ofThird = await plan({ policy: { ...correct, appliedBy: ["3"] }, source });
   assert.deepEqual([fix.original?.withoutBody, ofThird.original?.withoutBody], [0, 4]);
   assert.deepEqual(await column("select (m.*)::text from message m order by 1"), before);
   const report = await replay({ policy: rebuild, source }).finished;
-  assert.equal(report.counts.applied, plan.wouldRun, "and that is what then runs");
+  assert.equal(report.counts.applied, planned.wouldRun, "and that is what then runs");
 });
 
 test("what lies beyond the original's horizon is told: a rebuild takes it, a correction does not", async (t) => {
-  const { inbox, inboxWith, store, replay, pool, column } = await testReplay(t);
+  const { inbox, inboxWith, store, replay, pool, column, plan } = await testReplay(t);
   const sent = (ms: number): Date => new Date(Date.now() - ms);
   const all = payments(9).map((one, at) => ({
     ...messageOf(one),
@@ -255,13 +254,13 @@ test("what lies beyond the original's horizon is told: a rebuild takes it, a cor
   await inboxWith({ consumer: "archive" }).accept(all);
   await inbox.processBatch(all.slice(4), record("o") as never);
   await moveHorizon(store, "accounting", { windowMs: 3_600_000 });
-  const source = replayStored({ store, consumer: "archive" });
-  const planned = await planReplay({ store, policy: rebuild, source });
+  const source = { stored: "archive" };
+  const planned = await plan({ policy: rebuild, source });
   assert.deepEqual([planned.wouldRun, planned.late], [9, 0]);
   assert.deepEqual([planned.original?.unknown, planned.original?.beyondHorizon], [4, 4]);
   const [horizon] = await column<Date>("select horizon from retention where consumer = 'accounting'");
   assert.deepEqual(planned.original?.horizon, horizon);
-  const corrected = await planReplay({ store, policy: correct, source });
+  const corrected = await plan({ policy: correct, source });
   assert.deepEqual([corrected.wouldRun, corrected.skipped.unknown], [5, 4]);
   assert.equal((await replay({ policy: rebuild, source }).finished).counts.applied, 9);
   assert.equal((await replay({ policy: correct, source }).finished).counts.applied, 5);
@@ -269,7 +268,7 @@ test("what lies beyond the original's horizon is told: a rebuild takes it, a cor
   // What was replayed stays known when its ids are deleted, whatever its time.
   await moveHorizon(store, "view", { windowMs: 3_600_000 });
   await pool.query("delete from message where consumer = 'view' and message_id in ('p-0', 'p-1', 'p-8')");
-  const again = await planReplay({ store, policy: rebuild, source });
+  const again = await plan({ policy: rebuild, source });
   assert.deepEqual([again.wouldRun, again.late], [0, 0]);
   const { counts } = await replay({ policy: rebuild, source }).finished;
   assert.deepEqual([counts.applied, counts.late, counts.duplicates], [0, 0, 9]);
@@ -279,10 +278,10 @@ test("bodies that another inbox keeps are replayed from there: pending in its or
   const { inboxWith, store, replay, column } = await testReplay(t);
   const archive = inboxWith({ consumer: "archive" });
   await archive.accept(payments(600).map(messageOf));
-  const source = replayStored({ store, consumer: "archive" });
+  const source = { stored: "archive" };
   const seen: string[] = [];
   const handler: ReplayMessageHandler = ({ id }) => void seen.push(id);
-  const { counts } = await replay({ policy: rebuild, source, handler, inbox: { lanes: 1 } }).finished;
+  const { counts } = await replay({ policy: rebuild, source, handler, changes: { lanes: 1 } }).finished;
   assert.equal(counts.applied, 600);
   assert.deepEqual(seen.filter((id) => Number(id.slice(2)) % 7 === 0).slice(0, 3), ["p-0", "p-7", "p-14"]);
   assert.deepEqual(await column("select count(*)::int from waiting where queue = 'archive'"), [600]);
@@ -298,7 +297,7 @@ test("bodies that another inbox keeps are replayed from there: pending in its or
   const bodies: string[] = [];
   const again = replay({
     policy: { ...rebuild, consumer: "view-2" },
-    source: replayStored({ store, consumer: "failing", quarantined: true }),
+    source: { stored: "failing", quarantined: true },
     handler: (message) => void bodies.push(`${message.id} ${message.text()}`),
   });
   assert.equal((await again.finished).counts.applied, 3);

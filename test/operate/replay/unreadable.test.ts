@@ -5,9 +5,9 @@ import { createItemReader } from "../../../src/message/formats/read-items.ts";
 import { createAdmin, formats, quarantine, type MessageHandler } from "../../../src/index.ts";
 import type { Format } from "../../../src/message/formats/format.ts";
 import { decodeAll } from "../../../src/message/formats/undecoded.ts";
-import { planReplay, replayFile, type ReplayPolicy } from "../../../src/replay.ts";
+import { type ReplayPolicy } from "../../../src/replay.ts";
+import { lineOf, messageOf, testReplay, why, type Payment, fileOf } from "./support.ts";
 import { keepLog } from "../../support/log.ts";
-import { lineOf, messageOf, testReplay, why, type Payment } from "./support.ts";
 
 const json = formats.json({ idPath: "/id", producer: "shop", keyPath: "/account" });
 const broken = formats.custom(() => {
@@ -16,6 +16,12 @@ const broken = formats.custom(() => {
 const line = (id: string, amount: number): string => lineOf({ id, account: "a", amount });
 const rebuild = { kind: "rebuild", of: "balances@1", consumer: "view" } as const;
 const version = (number: number) => ({ kind: "projection", name: "balances", version: number }) as const;
+
+/** The refusal of a replay that cannot tell whether these messages come from an unreadable delivery. */
+const doubtAbout = (...ids: readonly string[]) => ({
+  code: "replay-refused",
+  message: new RegExp(`which may come from them: ${ids.map((id) => `"${id}"`).join(", ")}\\.`),
+});
 
 async function shop(t: TestContext) {
   const made = await testReplay(t);
@@ -42,10 +48,10 @@ async function shop(t: TestContext) {
     async giveId(consumer: string, id: string): Promise<void> {
       await admin.repair((await open(consumer))[0]!.id, { id, producer: "shop" }, why);
     },
-    async run(policy: ReplayPolicy, identity: Format, lines: readonly string[]) {
+    async run(policy: ReplayPolicy, format: Format, lines: readonly string[]) {
       writeFileSync(made.path("log.ndjson"), `${lines.join("\n")}\n`);
-      const source = replayFile({ from: made.path("log.ndjson"), identity });
-      return (await made.replay({ policy, source, handler, fromStart: true }).finished).counts;
+      const source = fileOf(made.path("log.ndjson"));
+      return (await made.replay({ policy, source, format, handler, fromStart: true }).finished).counts;
     },
   };
 }
@@ -55,8 +61,8 @@ test("a discarded delivery is not applied because its id came again with another
   await deliver(broken, line("x", 12_000));
   await discard("balances@1");
   await deliver(json, line("x", 120));
-  const { rejected, conflicts } = await run(rebuild, json, [line("x", 12_000), line("x", 120)]);
-  assert.deepEqual([amounts, rejected, conflicts], [[], 1, 1]);
+  await assert.rejects(run(rebuild, json, [line("x", 12_000), line("x", 120)]), doubtAbout("x"));
+  assert.deepEqual(amounts, []);
 });
 
 test("a discard holds after the decoder is mended", async (t) => {
@@ -67,12 +73,9 @@ test("a discard holds after the decoder is mended", async (t) => {
     body,
   );
   await discard("balances@1");
-  const { rejected } = await run(
-    rebuild,
-    formats.decoded((bytes) => bytes.subarray(1), json),
-    [body],
-  );
-  assert.deepEqual([amounts, rejected], [[], 1]);
+  const mended = formats.decoded((bytes) => bytes.subarray(1), json);
+  await assert.rejects(run(rebuild, mended, [body]), doubtAbout("x"));
+  assert.deepEqual(amounts, []);
 });
 
 test("the discard of a list holds if a file splits it", async (t) => {
@@ -80,8 +83,8 @@ test("the discard of a list holds if a file splits it", async (t) => {
   const body = `[${line("x", 4_000)},${line("y", 3_000)}]`;
   await deliver(json, body);
   await discard("balances@1");
-  const { rejected } = await run(rebuild, json, [body]);
-  assert.deepEqual([amounts, rejected], [[], 1]);
+  await assert.rejects(run(rebuild, json, [body]), doubtAbout("x", "y"));
+  assert.deepEqual(amounts, []);
 });
 
 test("a delivery that was given another id, and then discarded, is not applied", async (t) => {
@@ -90,32 +93,19 @@ test("a delivery that was given another id, and then discarded, is not applied",
   await giveId("balances@1", "by-hand");
   await inbox.work(() => quarantine("too much"), { untilDrained: true }).finished;
   await discard("balances@1");
-  const { rejected } = await run(rebuild, json, [line("x", 99_000)]);
-  assert.deepEqual([amounts, rejected], [[], 1]);
+  await assert.rejects(run(rebuild, json, [line("x", 99_000)]), doubtAbout("x"));
+  assert.deepEqual(amounts, []);
 });
 
-test("a delivery that was only given its own id is applied, also after that id is deleted", async (t) => {
+test("a delivery that was only given its own id is applied while the original has that id", async (t) => {
   const { inbox, pool, deliver, giveId, run, amounts } = await shop(t);
   await deliver(broken, line("x", 5));
   await giveId("balances@1", "x");
   await inbox.work(() => [], { untilDrained: true }).finished;
-  await pool.query("delete from message");
   await run(rebuild, json, [line("x", 5)]);
-  assert.deepEqual(amounts, [5]);
-});
-
-test("giving an id to a delivery does not hold back other messages with the same payload", async (t) => {
-  const { inbox, pool, deliver, giveId, run, amounts } = await shop(t);
-  const body = JSON.stringify({ amount: 10 });
-  for (const id of ["x", "y"]) {
-    await deliver(json, body);
-    await giveId("balances@1", id);
-  }
-  await inbox.work(() => [], { untilDrained: true }).finished;
   await pool.query("delete from message");
-  const lines = ["x", "y", "z"].map((id) => JSON.stringify({ headers: { id }, body }));
-  await run(rebuild, formats.header({ idHeader: "id", producer: "shop" }), lines);
-  assert.deepEqual(amounts, [10, 10, 10]);
+  await assert.rejects(run({ ...rebuild, consumer: "later" }, json, [line("x", 5)]), doubtAbout("x"));
+  assert.deepEqual(amounts, [5]);
 });
 
 test("a delivery that was repaired in the replay is not applied again under the id of the mended format", async (t) => {
@@ -123,7 +113,8 @@ test("a delivery that was repaired in the replay is not applied again under the 
   await deliver(json, line("x", 70));
   await run(rebuild, broken, [line("x", 70)]);
   await giveId("view", "by-hand");
-  await run(rebuild, json, [line("x", 70)]);
+  await assert.rejects(run(rebuild, json, [line("x", 70)]), doubtAbout("x"));
+  await run(rebuild, json, []);
   assert.deepEqual(amounts, [70]);
 });
 
@@ -131,15 +122,20 @@ test("a decision holds for the next version while the version between has not de
   const { deliver, discard, run, amounts } = await shop(t);
   await deliver(broken, line("x", 900));
   await discard("balances@1");
-  for (const number of [2, 3]) assert.equal((await run(version(number), json, [line("x", 900)])).rejected, 1);
+  await run(version(2), json, []);
+  await assert.rejects(run(version(3), json, [line("x", 900)]), doubtAbout("x"));
   assert.deepEqual(amounts, []);
 });
 
 test("the live consumer asks for a decision about what a replay has left behind a key", async (t) => {
-  const { admin, inboxWith, deliver, discard, open, run, handler, amounts } = await shop(t);
+  const { admin, inbox, inboxWith, open, run, handler, amounts } = await shop(t);
   const lines = [line("x", 900), line("y", 800), line("z", 700)];
-  for (const one of lines) await deliver(broken, one);
-  await discard("balances@1");
+  for (const one of lines) {
+    await inbox.process(messageOf(JSON.parse(one) as Payment), () => quarantine("too much"));
+    const [entry] = await open("balances@1");
+    await admin.repair(entry!.id, { payload: line(entry!.messageId!, 1) }, why);
+    await inbox.work(() => [], { untilDrained: true }).finished;
+  }
   await run(version(2), json, [...lines, line("good", 5)]);
   const live = inboxWith({ consumer: "balances@2" });
   const steps = [
@@ -154,28 +150,28 @@ test("the live consumer asks for a decision about what a replay has left behind 
   }
 });
 
-test("a replay warns if a message that is new to the original may come from an unreadable delivery", async (t) => {
-  const { store, inbox, lines, replay, handler, deliver, discard } = await shop(t);
+test("a replay that allows doubts warns if a message that is new to the original may come from an unreadable delivery", async (t) => {
+  const { inbox, lines, replay, handler, deliver, discard, plan } = await shop(t);
   const known = { id: "known", account: "a", amount: 1 };
   const fraud = { id: "fraud", account: "a", amount: 9_000 };
   async function warningsOf(...payments: readonly Payment[]): Promise<string> {
     const warnings: string[] = [];
     const source = lines("log.ndjson", payments);
-    await planReplay({ store, policy: rebuild, source, onWarning: (text) => warnings.push(text) });
+    await plan({ policy: rebuild, source, allowDoubts: true, onWarning: (text) => warnings.push(text) });
     return warnings.join();
   }
   await inbox.process(messageOf(known), () => []);
   await deliver(broken, lineOf(fraud));
-  assert.match(await warningsOf(known, fraud), /entry 1 .* No one has decided .* such as "fraud"/);
+  assert.match(await warningsOf(known, fraud), /entry 1 .* \(open\).* from them: "fraud"/);
   await discard("balances@1");
-  assert.equal(await warningsOf(known, { ...known, id: "new" }, fraud), "");
+  assert.match(await warningsOf(known, { ...known, id: "new" }, fraud), /from them: "new", "fraud"/);
   assert.equal(await warningsOf(known), "");
 
   const inOtherForm = { ...fraud, account: "decoded" };
-  assert.match(await warningsOf(known, inOtherForm), /It was discarded.* such as "fraud"/);
+  assert.match(await warningsOf(known, inOtherForm), /\(discarded\).* from them: "fraud"/);
   const logged: string[] = [];
   const logger = { ...keepLog().logger, warn: (text: string) => void logged.push(text) };
   const source = lines("log.ndjson", [known, inOtherForm]);
-  await replay({ policy: rebuild, source, handler, inbox: { logger } }).finished;
-  assert.match(logged.join(), /It was discarded.* such as "fraud"/);
+  await replay({ policy: rebuild, source, handler, allowDoubts: true, changes: { logger } }).finished;
+  assert.match(logged.join(), /\(discarded\).* from them: "fraud"/);
 });

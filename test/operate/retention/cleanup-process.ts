@@ -1,8 +1,7 @@
 import pg from "pg";
 import { postgres } from "../../../src/index.ts";
-import { createInboxWith } from "../../../src/compat/inference/create-inbox.ts";
-import { limits } from "../../../src/inbox/limits.ts";
 import { usualPace } from "../../../src/inbox/maintenance/effort.ts";
+import { TestRoute } from "../../support/route.ts";
 
 // A process that works for a consumer: DATABASE_URL, and the schema as its argument.
 
@@ -14,10 +13,8 @@ const pool = new pg.Pool({
 });
 pool.on("error", () => undefined);
 const cleanup = { ...usualPace, everyMs: 100, leaseMs: 500, skewMs: 0, partMs: 5, busyPercent: 20 };
-const inbox = createInboxWith(
-  { ...limits, cleanup },
-  { store: postgres(pool, { schema }), consumer: "accounting", retention: "1d" },
-);
+const store = postgres(pool, { schema });
+const inbox = new TestRoute({ store, consumer: "accounting", retention: "1d", limits: { cleanup } });
 const work = inbox.work(() => undefined);
 process.stdout.write("started\n");
 await work.finished;

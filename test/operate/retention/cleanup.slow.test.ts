@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
-import { createAdmin, createInbox, postgres, quarantine } from "../../../src/index.ts";
+import { createAdmin, postgres, quarantine } from "../../../src/index.ts";
 import { createLog } from "../../../src/observe/log.ts";
 import { createEffort } from "../../../src/inbox/maintenance/effort.ts";
 import { needsAttention } from "../../../src/operate/retention/retention-status.ts";
@@ -23,6 +23,7 @@ import {
   stoodStill,
   type CleanupCase,
 } from "./cleanup-case.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const ann = { by: "ann", why: "test" };
 
@@ -200,7 +201,7 @@ test("a producer can have a shorter or a longer window than its consumer", async
 
 test("keeps the ids of messages in quarantine, and of applied messages that are in conflict with one", async (t) => {
   const { pool, store, cleanup, ids } = await cleanupCase(t);
-  const inbox = createInbox({ store, consumer: "accounting", retention: "1d" });
+  const inbox = new TestRoute({ store, consumer: "accounting", retention: "1d" });
   const message = (id: string, payload = id) => ({ producer: "payments", id, payload });
   await inbox.process(message("rejected"), async () => quarantine("unknown account"));
   for (const id of ["conflict", "decided", "plain"]) await inbox.process(message(id), async () => undefined);
@@ -217,7 +218,7 @@ test("keeps the ids of messages in quarantine, and of applied messages that are 
 
 test("once a day, deletes ids that were discarded or repaired under another id a window ago, and attempts of messages that were never applied", async (t) => {
   const { pool, store, cleanup, ids } = await cleanupCase(t);
-  const inbox = createInbox({ store, consumer: "accounting", retention: "1d" });
+  const inbox = new TestRoute({ store, consumer: "accounting", retention: "1d" });
   const admin = createAdmin({ store });
   for (const id of ["over", "lately", "open", "twice", "renamed"]) {
     await inbox.process({ producer: "shop", id, payload: id }, () => quarantine("no such account"));
@@ -257,7 +258,7 @@ test("once a day, deletes ids that were discarded or repaired under another id a
 
 test("the id of a discarded message is deleted after its window, also if its entry was purged before", async (t) => {
   const { pool, store, cleanup, ids } = await cleanupCase(t);
-  const inbox = createInbox({ store, consumer: "accounting", retention: "1d" });
+  const inbox = new TestRoute({ store, consumer: "accounting", retention: "1d" });
   const admin = createAdmin({ store });
   await inbox.process({ producer: "shop", id: "m1", payload: "" }, () => quarantine("no such account"));
   await admin.decide("discard", (await admin.listQuarantine())[0]!.id, ann);
@@ -278,7 +279,7 @@ test("of eight processes beside claims one cleans up, nothing deadlocks, and eve
   const holder = await pool.connect();
   onTestEnd(t, () => holder.release(true));
   await holder.query("begin; lock table ledger_stretch in exclusive mode");
-  const inbox = createInbox({ store, consumer: "accounting", retention: "1d" });
+  const inbox = new TestRoute({ store, consumer: "accounting", retention: "1d" });
   let cleaning = true;
   const claims = (async () => {
     let applied = 0;
@@ -462,7 +463,7 @@ test("works through the driver postgres.js, and through a pool of one connection
     await sql.end();
   }
   const one = postgres(await testPool(t, { url, schema, max: 1 }), { schema });
-  const inbox = createInbox({ store: one, consumer: "accounting", lanes: 1 });
+  const inbox = new TestRoute({ store: one, consumer: "accounting", lanes: 1 });
   await fill(old(2_000));
   await pool.query("truncate ledger_stretch");
   const [cleaned, processed] = await Promise.all([

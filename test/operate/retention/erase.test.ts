@@ -1,10 +1,8 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { httpReceiver } from "../../../src/http.ts";
 import { createItemReader } from "../../../src/message/formats/read-items.ts";
 import {
   createAdmin,
-  createInbox,
   formats,
   PermanentError,
   postgres,
@@ -19,6 +17,8 @@ import { rotateLedger } from "../../../src/store/retention/rotate-ledger.ts";
 import { testDesk } from "../../cli/desk.ts";
 import { consumer, testStore } from "../quarantine/support.ts";
 import { until } from "../../support/wait.ts";
+import { sent } from "../../../src/relay/answer.ts";
+import { TestRoute } from "../../support/route.ts";
 
 const ann = { by: "ann", why: "request of 3 May" };
 const identity = (id: string) => ({ tenant: "", producer: "shop", id });
@@ -28,7 +28,7 @@ const secret = "Jane Doe, born on 3 May";
 async function eraseCase(t: TestContext, options: Pick<PostgresOptions, "payloadKeys"> = {}) {
   const given = await testStore(t, options);
   const { pool, schema, store } = given;
-  const inbox = createInbox({ store, consumer });
+  const inbox = new TestRoute({ store, consumer });
   const admin = createAdmin({ store });
   const message = (id: string, payload: string = secret, key?: string) => ({
     ...{ producer: "shop", id, payload, key },
@@ -229,7 +229,7 @@ test("with payload keys no table holds the text of a payload, not even in errors
   const payloadKeys = { current: () => ({ id: "k1", key }), byId: () => key };
   const { pool, schema, store, admin, leftIn } = await eraseCase(t, { payloadKeys });
   const text = "Jane Doe";
-  const inbox = createInbox({ store, consumer, retry: { maxAttempts: 2, delayMs: 3_600_000 } });
+  const inbox = new TestRoute({ store, consumer, retry: { maxAttempts: 2, delayMs: 3_600_000 } });
   const message = (id: string) => ({
     producer: "shop",
     id,
@@ -252,10 +252,10 @@ test("with payload keys no table holds the text of a payload, not even in errors
   });
   await work.stop();
   // The answer to a request.
-  const receive = httpReceiver({
-    ...{ inbox, identity: "idempotency-key", principal: () => ({ producer: "caller" }) },
-    handler: () => Response.json({ name: text }, { headers: { location: `/${text}` } }),
-  });
+  const webhook = { principal: () => ({ producer: "caller" }) };
+  const receive = new TestRoute({ store, consumer, route: "pay", format: "idempotency-key", webhook })
+    .open(() => Response.json({ name: text }, { headers: { location: `/${text}` } }))
+    .receiver();
   const request = () =>
     new Request(`http://localhost/pay?name=${text}`, {
       ...{ method: "POST", headers: { "idempotency-key": '"k-1"' }, body: "{}" },
@@ -270,7 +270,7 @@ test("with payload keys no table holds the text of a payload, not even in errors
   const relay = createRelay({
     store,
     destinations: {
-      sent: (effect) => ({ got: effect.text() }),
+      sent: (effect) => sent({ got: effect.text() }),
       refused: (effect) => refused(new Error(`no ${effect.text()}`)),
       failed: (effect) => {
         throw new Error(`not now, ${effect.text()}`);
@@ -312,8 +312,8 @@ test("with payload keys no table holds the text of a payload, not even in errors
 test("the command names an archive that still has the payload", async (t) => {
   const { store, inbox } = await testDesk(t);
   const message = { producer: "shop", id: "p-1", payload: secret };
-  await createInbox({ store, consumer }).process(message, () => []);
-  await createInbox({ store, consumer: "archive" }).accept(message);
+  await new TestRoute({ store, consumer }).process(message, () => []);
+  await new TestRoute({ store, consumer: "archive" }).accept(message);
   const erase = async (name: string, ...more: string[]) =>
     (await inbox("erase", "p-1", "--consumer", name, "--producer", "shop", "--why", "asked", ...more)).stderr;
   const said = await erase(consumer);
@@ -331,7 +331,7 @@ test("the command names an entry that keeps the batch in which the message came"
     body: JSON.stringify([event, 7]),
     headers,
   }))
-    await createInbox({ store, consumer }).process(one, () => []);
+    await new TestRoute({ store, consumer }).process(one, () => []);
   const erase = async () =>
     (await inbox("erase", "p-1", "--consumer", consumer, "--producer", "shop", "--why", "asked")).stderr;
   const said = await erase();

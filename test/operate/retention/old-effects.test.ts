@@ -9,6 +9,7 @@ import { effectsWindow, setWindow } from "../../../src/store/retention/set-windo
 import { testOutbox, type TestOutbox } from "../../outbox/support.ts";
 import { effect, startRelay, until } from "../../relay/support.ts";
 import { cleanupOf } from "./cleanup-case.ts";
+import { sent } from "../../../src/relay/answer.ts";
 
 const day = 86_400_000;
 const ann = { by: "ann", why: "partners repeat requests for 60 days" };
@@ -32,7 +33,7 @@ test("deletes effects that are older than their window, never one that waits, an
   const { store, outbox, commit, pool } = place;
   const admin = createAdmin({ store });
   await startRelay(t, place, {
-    there: (given) => (given.id.startsWith("bad") ? refused(new Error("no")) : undefined),
+    there: (given) => (given.id.startsWith("bad") ? refused(new Error("no")) : sent()),
   });
   const ids = ["old", "young", "late", "bad-open", "bad-discarded", "bad-lately", "waits"];
   await commit((client) =>

@@ -1,7 +1,6 @@
 import { z } from "zod";
 import { ndjson } from "../../../src/brokers/files/ndjson.ts";
 import { PermanentError } from "../../../src/errors.ts";
-import { createInbox } from "../../../src/compat/inference/create-inbox.ts";
 import type { MessageHandler } from "../../../src/inbox/handler.ts";
 import { byType } from "../../../src/inbox/handlers/by-type.ts";
 import { idempotent, versions } from "../../../src/inbox/protection.ts";
@@ -40,7 +39,7 @@ import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
 import { entryOf, failed, name, randomWorker, stored } from "../support.ts";
 import type { Place } from "./place.ts";
-import { ownLog, ownsLog } from "../../../src/store/logs/own-log.ts";
+import { TestRoute } from "../../support/route.ts";
 
 export type Operations = Readonly<Record<string, (place: Place) => Promise<unknown>>>;
 
@@ -98,18 +97,18 @@ export const messageOperations: Operations = {
     ),
   "take back a claim": async ({ store }) => {
     const { logger } = keepLog();
-    const inbox = createInbox({
+    const inbox = new TestRoute({
       store,
       consumer: "strict",
       lanes: 1,
-      payloadSchema: z.object({ n: z.number() }),
+      validate: z.object({ n: z.number() }),
       logger,
     });
     const given = [payment("1"), { ...payment("2"), payload: "5" }, payment("3")];
     return outcomes(await inbox.processBatch(given, pay));
   },
   "ignore a stored message": async ({ store }) => {
-    const inbox = createInbox({ store, consumer: "ignoring", logger: keepLog().logger });
+    const inbox = new TestRoute({ store, consumer: "ignoring", logger: keepLog().logger });
     await inbox.accept({ ...payment("1"), type: "viewed" });
     const handler = byType({ paid: pay }, { others: "ignore" });
     return (await inbox.work(handler, { untilDrained: true }).finished).outcomes.applied;
@@ -177,7 +176,7 @@ export const messageOperations: Operations = {
     );
   },
   "keep responses": async ({ inboxWith }) => {
-    const { answers } = inboxWith({ consumer: "receiver" });
+    const { answers } = inboxWith({ consumer: "receiver" }).open(pay).engine;
     const identity = { tenant: "", producer: "shop", id: "1" };
     const response = { request: "", status: 201, headers: {}, body: Buffer.from("ok") };
     const waits = await answers.waits(createMessage({ ...identity, payload: "{}" }), "http:github");
@@ -209,20 +208,20 @@ export const messageOperations: Operations = {
       }),
     ).catch((error: { readonly code: string }) => error.code),
   "send effects": async ({ t, store, admin }) => {
-    const sent: string[] = [];
+    const arrived: string[] = [];
     const deliver = async ({ id }: { readonly id: string }) => {
       if (id === "refused") return refused("no such address");
-      sent.push(id);
-      return undefined;
+      arrived.push(id);
+      return sent();
     };
     const relay = await startRelay(t, { store }, { mail: deliver, bulk: deliver });
     const done = async (): Promise<readonly number[]> => [
-      sent.length,
+      arrived.length,
       await admin.countWaiting({ destination: "mail", state: "behind" }),
     ];
     await until(done, ([count, behind]) => count === 3 && behind === 1);
     await relay.stop();
-    return sent.sort();
+    return arrived.sort();
   },
   "send two effects with one id, and try their destination now": async ({ t, store, inTransaction }) => {
     for (const producer of ["orders", "subscriptions"])
@@ -300,10 +299,6 @@ export const messageOperations: Operations = {
   },
   "quarantine a message whose copy waits": ({ store }) =>
     quarantineMessage(store, name, entryOf(stored("known"))),
-  "own a log": async ({ store, pool }) => {
-    const { text, values } = ownsLog(store.schema, "logs", await ownLog(store, "logs", "kafka:b/0"));
-    return (await pool.query(text, [...values])).rowCount;
-  },
   "follow a log": async ({ store }) => {
     const log = "kafka:a/0";
     const ask = { cluster: "c", incarnation: "i", part: "0", begin: 5n, accept: [] };

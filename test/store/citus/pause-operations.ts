@@ -1,4 +1,4 @@
-import { olderProcessesText, turnAwayText } from "../../../src/operate/pause-part.ts";
+import { turnAwayText } from "../../../src/operate/pause-part.ts";
 import { isDestinationPaused, recordPartPause } from "../../../src/store/queue/part-pauses.ts";
 import { readPauses } from "../../../src/store/queue/pauses.ts";
 import { reportRoutes } from "../../../src/store/queue/route-names.ts";
@@ -13,16 +13,21 @@ export const pauseOperations: Operations = {
     const routes = ["a", "b"].map((name) => ({ consumer, source: name, route: name, applied: [] }));
     await reportRoutes(store, consumer, routes);
     await reportRouteOf(store, { consumer, source: "kafka:a", workerId: "" }, "a");
-    const inbox = inboxWith({ consumer });
     for (const source of ["a", "b"])
-      await inbox.accept({ producer: "shop", id: source, key: "k", payload: "1" }, { source });
+      await inboxWith({ consumer, route: source }).accept({
+        producer: "shop",
+        id: source,
+        key: "k",
+        payload: "1",
+      });
     const part = { consumer, route: "a" };
     await admin.pause(part, ann);
     await turnAwayText(store, part);
     const stuck = (await admin.stuck({ afterMs: 0 })).filter((one) => one.consumer === consumer);
-    const seen = [await readPauses({ ...store, routes }, consumer), await olderProcessesText(store, part)];
+    const seen = await readPauses({ ...store, routes }, consumer);
     await admin.resume(part, ann);
-    await inbox.work(() => [], { sources: ["a", "b"], untilDrained: true }).finished;
+    for (const route of ["a", "b"])
+      await inboxWith({ consumer, route }).work(() => [], { untilDrained: true }).finished;
     return [stuck.map((one) => one.routes), seen];
   },
   "pause a destination": async ({ store }) => {

@@ -1,3 +1,4 @@
+import type pg from "pg";
 import { createRedaction } from "../../../src/operate/redact.ts";
 import { withPreviews } from "../../../src/operate/search-waiting.ts";
 import { quarantine } from "../../../src/inbox/handler.ts";
@@ -13,7 +14,7 @@ import { doctor } from "../../../src/doctor/doctor.ts";
 import { reconcile } from "../../../src/operate/reconcile/reconcile.ts";
 import { sentFile } from "../../../src/operate/reconcile/sent-file.ts";
 import { replayFile } from "../../../src/operate/replay/replay-source.ts";
-import { planReplay, replay, replayStored } from "../../../src/replay.ts";
+import { planReplay, replay, type ForSource } from "../../../src/replay.ts";
 import { compareSuccessor, retire } from "../../../src/operate/replay/retire.ts";
 import { rotate } from "../../../src/operate/retention/rotate.ts";
 import { noteStoppedDuplicates } from "../../../src/store/doctor/id-faults.ts";
@@ -50,10 +51,28 @@ import { randomWorker } from "../support.ts";
 import { lines, pay, payment, work, type Operations } from "./message-operations.ts";
 import { explainKey } from "../../../src/operate/explain-key.ts";
 import { messageWithDigest } from "../../../src/store/explain/messages-of-effect.ts";
+import { defineConsumer } from "../../../src/index.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
+import type { Place } from "./place.ts";
 
 const ann = { by: "ann", why: "a test" };
 const shop = { tenant: "", producer: "shop" };
 const handler = async (): Promise<void> => undefined;
+
+/** Declares a consumer on the pool of the place's store, for a replay of its route. */
+function routeOf({ t, store }: Place, name: string) {
+  const routes = { events: { format: lines, handler: pay } };
+  const { logger } = keepLog();
+  const consumer = defineConsumer({
+    name,
+    pool: store.driver.pool as pg.Pool,
+    schema: store.schema,
+    logger,
+    routes,
+  });
+  onTestEnd(t, () => consumer.close());
+  return { consumer, route: "events" as const };
+}
 
 /** What people see and decide, and what is deleted, after the operations on messages. */
 export const peopleOperations: Operations = {
@@ -220,25 +239,27 @@ export const peopleOperations: Operations = {
     const until = new Date(Date.now() + 60_000);
     return (await reconcile({ store, consumer: "accounting", sent, until, marginMs: 0 })).differences;
   },
-  replay: async ({ store, file }) => {
-    const source = replayFile({
-      from: file([
-        { id: "1", n: 1 },
-        { id: "2", n: 1 },
-      ]),
-      identity: lines,
-    });
+  replay: async (place) => {
+    const from = place.file([
+      { id: "1", n: 1 },
+      { id: "2", n: 1 },
+    ]);
+    const given = {
+      ...routeOf(place, "accounting"),
+      source: (route: ForSource) => replayFile({ ...route, from }),
+      allowDoubts: true,
+    };
     const policy = { kind: "rebuild", of: "accounting", consumer: "view" } as const;
-    await planReplay({ store, policy, source });
-    await replay({ store, policy: { ...policy, consumer: "twice" }, source, handler, ...ann }).finished;
-    await planReplay({ store, policy: { ...policy, consumer: "twice" }, source });
-    return (await replay({ store, policy, source, handler, ...ann }).finished).counts.applied;
+    await planReplay({ ...given, policy });
+    await replay({ ...given, policy: { ...policy, consumer: "twice" }, handler, ...ann }).finished;
+    await planReplay({ ...given, policy: { ...policy, consumer: "twice" } });
+    return (await replay({ ...given, policy, handler, ...ann }).finished).counts.applied;
   },
-  "replay what is stored": async ({ store, inboxWith }) => {
-    await inboxWith({ consumer: "archive" }).accept(payment("1"));
-    const source = replayStored({ store, consumer: "archive" });
+  "replay what is stored": async (place) => {
+    await place.inboxWith({ consumer: "archive" }).accept(payment("1"));
+    const given = { ...routeOf(place, "archive"), source: { stored: "archive" } };
     const policy = { kind: "rebuild", of: "archive", consumer: "copy" } as const;
-    return (await replay({ store, policy, source, handler, ...ann }).finished).counts.applied;
+    return (await replay({ ...given, policy, handler, ...ann }).finished).counts.applied;
   },
   "take a message that a replay has marked": async ({ inboxWith }) => {
     const inbox = inboxWith({ consumer: "marked" });
@@ -289,7 +310,13 @@ export const peopleOperations: Operations = {
     await reportProgress(store, reader, { behindMs: 0, everyMs: 1_000 });
     const standing = [{ name: "", messages: 3, forMs: 90_000 }];
     for (let i = 0; i < 2; i++)
-      await reportBacklog(store, reader, { standing, isSettling: false, isHeldUp: false, everyMs: 15_000 });
+      await reportBacklog(store, reader, {
+        standing,
+        waiting: [],
+        isSettling: false,
+        isHeldUp: false,
+        everyMs: 15_000,
+      });
     await admin.stuck();
     await othersWork(store, reader);
     await withdrawBacklog(store, reader);

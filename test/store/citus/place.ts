@@ -3,8 +3,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type pg from "pg";
 import type { Sql } from "postgres";
-import { createInbox, type Inbox } from "../../../src/compat/inference/create-inbox.ts";
-import type { InboxOptions } from "../../../src/inbox/options.ts";
 import { createAdmin } from "../../../src/operate/admin.ts";
 import type { Admin } from "../../../src/operate/admin-types.ts";
 import { postgres } from "../../../src/store/postgres.ts";
@@ -12,6 +10,7 @@ import type { Store } from "../../../src/store/store.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { installInbox, testPool, testSchema, type TestPoolOptions } from "../../support/postgres.ts";
+import { TestRoute, type TestRouteOptions } from "../../support/route.ts";
 
 export const citusUrl = process.env["CITUS_URL"] ?? "";
 
@@ -26,8 +25,8 @@ export interface Place {
   readonly store: Store;
   readonly admin: Admin;
   /** Of the consumer `accounting`. */
-  readonly inbox: Inbox;
-  readonly inboxWith: (options: Partial<InboxOptions>) => Inbox;
+  readonly inbox: TestRoute;
+  readonly inboxWith: (options: Partial<TestRouteOptions>) => TestRoute;
   /** The first column of a query. */
   readonly column: (sql: string) => Promise<readonly unknown[]>;
   /** Runs `work` in a transaction of the caller. */
@@ -67,8 +66,8 @@ export async function openPlace(
     await pool.query("select create_distributed_table('account', 'id', shard_count => 4)");
   const store = postgres(storeOn?.(`${schema},public`) ?? pool, { schema });
   const { logger } = keepLog();
-  const inboxWith = (more: Partial<InboxOptions>): Inbox =>
-    createInbox({
+  const inboxWith = (more: Partial<TestRouteOptions>): TestRoute =>
+    new TestRoute({
       store,
       consumer: "accounting",
       retry: { delayMs: 10, maxAttempts: 2 },

@@ -2,8 +2,7 @@ import { ignore, PermanentError } from "../../../src/errors.ts";
 import { checkEffect } from "../../../src/outbox/check-effect.ts";
 import type { DeadLetter } from "../../../src/store/quarantine/request-letter.ts";
 import { groupHistory } from "../../../src/store/quarantine/group-history.ts";
-import { deriveSources, hasFormerWorker } from "../../../src/store/queue/former-release.ts";
-import { changeRoutes, changeSource, forgetRoute, nextSources } from "../../../src/store/queue/routes.ts";
+import { changeRoutes, nextSources } from "../../../src/store/queue/routes.ts";
 import { readSources } from "../../../src/store/queue/read-bodies.ts";
 import { findTenantIds } from "../../../src/store/replay/find-tenant-ids.ts";
 import { recallSpared } from "../../../src/store/queue/spared.ts";
@@ -53,40 +52,26 @@ export const routeOperations: Operations = {
     return column("select count(*)::int from waiting where queue = '>dead'");
   },
   "take the messages of one source": async ({ inboxWith, admin, store }) => {
-    const inbox = inboxWith({ consumer });
-    for (const source of ["a", "b"])
-      await inbox.accept({ producer: "shop", id: source, key: "k", payload: "1" }, { source });
-    const second = inbox.work(() => Promise.reject(new PermanentError("no")), {
-      sources: ["b"],
-      untilDrained: true,
-    });
+    const [a, b] = ["a", "b"].map((route) => inboxWith({ consumer, route }));
+    for (const route of [a!, b!])
+      await route.accept({ producer: "shop", id: route.name, key: "k", payload: "1" });
+    const second = b!.work(() => Promise.reject(new PermanentError("no")), { untilDrained: true });
     await until(() => admin.countWaiting({ consumer, state: "behind" }));
     const unrouted = (await admin.consumers()).find((one) => one.consumer === consumer)?.unrouted;
-    await inbox.work(() => [], { sources: ["a"], untilDrained: true }).finished;
+    await a!.work(() => [], { untilDrained: true }).finished;
     await second.finished;
     await admin.retireSource(consumer, "b", ann);
-    await forgetRoute(store, consumer, "a");
     const [group] = await admin.groupQuarantine({ consumer });
     return [unrouted, await groupHistory(store, group!, { steps: 2, stepMs: 3_600_000 })];
   },
-  "give waiting messages another source": async ({ store, pool }) => {
+  "list the sources that are next in their lines": async ({ store, pool }) => {
     // The worker may or may not have looked at the key again before it stopped.
     await pool.query("update parked_key set due_at = now() where queue = $1", [consumer]);
-    return [
-      await changeSource(store, consumer, { bodies: [`${"0".repeat(32)} 00`], from: "process", to: "a" }),
-      await nextSources(store, consumer),
-    ];
+    return nextSources(store, consumer);
   },
-  "find the sources of what an earlier release stores": async ({ store }) => {
-    await changeRoutes(store, consumer, { change: "mention", sources: ["a", "c"] });
-    await deriveSources(store, consumer);
-    return hasFormerWorker(store, consumer);
-  },
+  "mention sources": ({ store }) => changeRoutes(store, consumer, { change: "mention", sources: ["a", "c"] }),
   "list the sources of stored messages": async ({ inboxWith, store }) => {
-    await inboxWith({ consumer: "listed" }).accept(
-      { producer: "shop", id: "a", payload: "1" },
-      { source: "a" },
-    );
+    await inboxWith({ consumer: "listed", route: "a" }).accept({ producer: "shop", id: "a", payload: "1" });
     await readSources(store, { consumer: "listed" });
     return storedSources(store, "listed");
   },

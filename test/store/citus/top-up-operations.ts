@@ -5,10 +5,10 @@ import { cancelledInHand } from "../../../src/store/effects/cancelled-in-hand.ts
 import { callBackEffects } from "../../../src/store/queue/limited-retries.ts";
 import { openSlots } from "../../../src/store/queue/slots.ts";
 import type { Store } from "../../../src/store/store.ts";
-import { createInbox } from "../../../src/index.ts";
 import { effect } from "../../relay/support.ts";
 import { randomWorker } from "../support.ts";
 import type { Operations } from "./message-operations.ts";
+import { TestRoute } from "../../support/route.ts";
 
 function takerOf(store: Store, queue: string) {
   const slots = new SlotLeases({
@@ -49,13 +49,13 @@ export const topUpOperations: Operations = {
     return [taken.map(({ id }) => id), (await cancelledInHand(store, destination)).length];
   },
   "top up a slot of messages, and ask for it": async ({ store, pool }) => {
-    const inbox = createInbox({ store, consumer: "topped" });
     await openSlots(store, ["topped"]);
     for (const row of rows)
-      await inbox.accept(
-        { ...row, producer: "shop", payload: "{}" },
-        { source: row.tenant === "c" ? "refunds" : "orders" },
-      );
+      await new TestRoute({
+        store,
+        consumer: "topped",
+        route: row.tenant === "c" ? "refunds" : "orders",
+      }).accept({ ...row, producer: "shop", payload: "{}" });
     const [orders, refunds] = [takerOf(store, "topped"), takerOf(store, "topped")];
     const taken = [
       ...(await orders.take({ sources: ["orders"] })),

@@ -12,20 +12,15 @@ const some = Array.from({ length: 20 }, (_, n) => `some ${n}`);
 /** The work on the queues that `fill` fills. Each operation ends after a few messages. */
 export const burstOperations: Operations = {
   "apply stored messages, of which some fail": async ({ inboxWith, store }) => {
-    const inbox = inboxWith({ consumer: busy, transactions: "own" });
+    const inbox = inboxWith({ consumer: busy, route: busy, transactions: "own" });
     await inbox.process(payment("direct", { key: "k" }), () => undefined);
-    for (const sources of [undefined, [busy]]) {
-      await inbox.accept(
-        some.map((id) => payment(`${id} ${sources?.length}`, { key: id })),
-        { source: busy },
-      );
+    // The second round finds the retries of the first.
+    for (const round of [1, 2]) {
+      await inbox.accept(some.map((id) => payment(`${id} ${round}`, { key: id })));
       let calls = 0;
-      const run = inbox.work(
-        () => {
-          if (++calls % 5 === 0) throw new Error("not now");
-        },
-        { ...(sources && { sources }) },
-      );
+      const run = inbox.work(() => {
+        if (++calls % 5 === 0) throw new Error("not now");
+      });
       await until(() => calls >= some.length);
       await run.stop();
     }

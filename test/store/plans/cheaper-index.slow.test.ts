@@ -4,7 +4,6 @@ import pg from "pg";
 import { listScheduled } from "../../../src/store/effects/list-scheduled.ts";
 import { refuseBelowHistory } from "../../../src/store/history/old-history.ts";
 import { nextWaiting } from "../../../src/store/queue/next-waiting.ts";
-import { forgetRoute } from "../../../src/store/queue/routes.ts";
 import { storedSources } from "../../../src/store/queue/stored-sources.ts";
 import { ownServer, testPool } from "../../support/postgres.ts";
 import { openPlace } from "../citus/place.ts";
@@ -36,7 +35,6 @@ test("no statement reads all of an index that looks cheaper than the right one",
 
   await refuseBelowHistory(store, "accounting", 1000);
   await storedSources(store, "accounting");
-  await forgetRoute(store, "accounting", "payments");
   await nextWaiting(store, { consumer: "accounting" }, 10);
   await nextWaiting(store, { consumer: "accounting", route: "payments" }, 10);
   await listScheduled(store, "mail", { limit: 10 });
@@ -45,7 +43,6 @@ test("no statement reads all of an index that looks cheaper than the right one",
   const files = [
     "history/old-history.ts",
     "queue/stored-sources.ts",
-    "queue/routes.ts",
     "queue/next-waiting.ts",
     "effects/list-scheduled.ts",
   ];

@@ -4,13 +4,13 @@ import { test } from "node:test";
 import { message, testInbox } from "../../inbox/support.ts";
 
 test("a take reads only its own keys in the backlog of another source, and stays behind those", async (t) => {
-  const { inbox, pool, schema } = await testInbox(t);
+  const { inbox, inboxWith, pool, schema } = await testInbox(t);
   await inbox.work(() => undefined, { untilDrained: true }).finished;
   const keyed = (id: string, key: string) => ({ ...message(id), key });
   const backlog = Array.from({ length: 5_000 }, (_, n) => keyed(`old-${n}`, `key-${n}`));
-  await inbox.accept(backlog, { source: "paused" });
+  await inboxWith({ route: "paused" }).accept(backlog);
   const free = Array.from({ length: 20 }, (_, n) => keyed(`new-${n}`, `other-${n}`));
-  await inbox.accept([...free, keyed("behind", "key-7")], { source: "live" });
+  await inboxWith({ route: "live" }).accept([...free, keyed("behind", "key-7")]);
   const client = await pool.connect();
   try {
     const read = async () =>

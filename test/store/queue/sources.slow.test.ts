@@ -45,8 +45,8 @@ test("a take does not read the whole line behind a key", async (t) => {
 });
 
 test("an idle worker does not read the backlog of another source", async (t) => {
-  const { inbox, store, pool } = await testInbox(t);
-  await inbox.accept(many(), { source: "other" });
+  const { inbox, store, pool } = await testInbox(t, { route: "other" });
+  await inbox.accept(many());
   await openSlots(store, ["accounting"]);
   const { taken, read } = await costOfTake(pool, ["own"]);
   assert.equal(taken, 0);

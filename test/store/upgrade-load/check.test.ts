@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type pg from "pg";
 import { seededRandom } from "../../../examples/demo/random.ts";
-import { createInbox, migrate, postgres } from "../../../src/index.ts";
+import { migrate, postgres } from "../../../src/index.ts";
 import type { MessageHandler } from "../../../src/index.ts";
 import { testDatabase } from "../../support/postgres.ts";
 import type { Scope } from "../../support/cleanup.ts";
 import { check } from "./check.ts";
 import { createMessages, type Messages } from "./messages.ts";
+import { TestRoute } from "../../support/route.ts";
 
 /** Tables as a run without any fault leaves them. */
 async function goodTables(t: Scope): Promise<{ pool: pg.Pool; messages: Messages }> {
@@ -16,7 +17,7 @@ async function goodTables(t: Scope): Promise<{ pool: pg.Pool; messages: Messages
   await pool.query("create table applied (message_id text, payload text, amount int)");
   await pool.query("create table account (id int primary key, balance bigint not null default 0)");
   await pool.query("insert into account (id) values (1)");
-  const inbox = createInbox({ store: postgres(pool, { schema }), consumer: "accounting" });
+  const inbox = new TestRoute({ store: postgres(pool, { schema }), consumer: "accounting" });
   const apply: MessageHandler = async (message, { tx }) => {
     await tx.query("insert into applied values ($1, $2, 1)", [message.id, message.text()]);
     await tx.query("update account set balance = balance + 1");
