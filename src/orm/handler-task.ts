@@ -1,4 +1,4 @@
-// Code that gets no handler's context finds its handler here. Two copies of this package share these objects, so only add to their members.
+// Code that gets no handler's context finds its handler here. Two copies of this package share these objects, and one may be the previous release.
 import { InboxError } from "../errors.ts";
 import { tasks, type HandlerWatch } from "./handler-scope.ts";
 import type { Queries } from "./orm-kind.ts";
