@@ -79,6 +79,9 @@ test("it rejects if the work fails, puts its message off or drops a statement, a
     [() => quarantine("It is wrong."), { code: "invalid-handler" }],
     [() => ignored("No such team."), { code: "invalid-handler" }],
     [(given) => void book(given), { code: "dropped-work" }],
+    [() => new Error("No account."), { code: "dropped-work" }],
+    [(given) => () => book(given), { code: "dropped-work" }],
+    [() => ({ text: "insert into booking (entry) values ($1)", values: ["a"] }), { code: "dropped-work" }],
   ];
   for (const [work, error] of cases) await assert.rejects(join(message("a"), work), error, String(work));
   assert.deepEqual(
