@@ -1,6 +1,5 @@
 import { ignore, InboxError } from "../../errors.ts";
 import type { Message } from "../../message/message.ts";
-import { refuseOption } from "../../message/refuse-option.ts";
 import { markWaiter } from "../../util/awaited.ts";
 import { rollsBack, type HandlerContext } from "../handler.ts";
 
@@ -15,13 +14,6 @@ export type Around<Db = unknown> = {
   // A method, so that options with a typed `db` also count as options with an unknown one.
   wrap(context: AroundContext<Db>, next: () => Promise<unknown>): unknown;
 }["wrap"];
-
-/** Checks the option `around`. Throws `invalid-option`. */
-export function aroundFrom(given: unknown): Around | undefined {
-  if (given !== undefined && typeof given !== "function")
-    refuseOption("around must be a function: (context, next) => next()", given);
-  return given as Around | undefined;
-}
 
 /**
  * Runs a handler inside `around`, and settles as the handler does. `around` can fail a message. It cannot make one count as
