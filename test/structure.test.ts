@@ -28,9 +28,8 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   orm: [],
   store: ["orm", "message"],
   outbox: ["store", "message", "observe/log"],
-  // An event carries an outcome: only its type is used.
-  observe: ["message", "inbox/outcome"],
-  options: ["message"],
+  observe: ["message"],
+  options: [],
   queue: ["options", "store", "message", "observe"],
   doctor: ["store", "message", "observe"],
   inbox: ["orm", "options", "queue", "outbox", "doctor", "store", "message", "observe"],

@@ -1,7 +1,7 @@
 import { isFault } from "../message/formats/format.ts";
 import { headerValue } from "../message/formats/header-value.ts";
 import { propertyText } from "../message/property.ts";
-import { refuseOption } from "../message/refuse-option.ts";
+import { refuseOption } from "../options/refuse-option.ts";
 import { anything, checkOptions, type Rule } from "../options/option-rules.ts";
 
 /** Where a source finds the key of a message: in a named part of it, in a header, or through a function. */

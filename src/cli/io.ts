@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { createInterface } from "node:readline/promises";
-import { printable } from "../message/show-value.ts";
+import { printable } from "../util/show-value.ts";
 import type { Logger } from "../observe/log.ts";
 import { exitCodes, type ExitCode } from "./exit-codes.ts";
 import type { DeclaredModule } from "./loader/load-consumer.ts";

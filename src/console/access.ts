@@ -1,5 +1,5 @@
 import { invalidOption } from "../errors.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import type { Operator } from "./visit.ts";
 
 /** Who sends a request; `undefined`: someone without access. `may`: default `read`. */

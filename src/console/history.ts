@@ -1,6 +1,6 @@
 import { invalidOption } from "../errors.ts";
 import { readTime } from "../message/read-time.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import {
   historyDenied,
   historyGaps,

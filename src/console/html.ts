@@ -1,4 +1,4 @@
-import { printable } from "../message/show-value.ts";
+import { printable } from "../util/show-value.ts";
 
 /** Text that is HTML already. Only `html` and `exact` make it. */
 export class Html {

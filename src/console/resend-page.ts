@@ -1,5 +1,5 @@
 import { invalidOption } from "../errors.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { checkedDecider } from "../operate/decider.ts";
 import { extendedLines, leftOutLines } from "../operate/resend-lines.ts";
 import { carryOutResend, planResend, type ResendFilter, type ResendPlan } from "../operate/resend.ts";

@@ -1,5 +1,5 @@
 import { showDuration } from "../util/duration.ts";
-import { showBytes } from "../message/show-value.ts";
+import { showBytes } from "../util/show-value.ts";
 import type { RetentionRow } from "../store/retention/list-retention.ts";
 import { isOverdue, whyKept } from "../store/retention/overdue.ts";
 import { storageSize } from "../store/storage-size.ts";

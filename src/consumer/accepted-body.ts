@@ -3,7 +3,7 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { ignore, InboxError } from "../errors.ts";
 import { property } from "../message/property.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { decodeUtf8, withoutByteOrderMark } from "../message/utf8.ts";
 import type { AskedEffect } from "../store/effects/effect.ts";
 import { parseJson } from "../util/parse-json.ts";

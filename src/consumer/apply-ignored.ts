@@ -1,12 +1,12 @@
 // An ignored message has not used up its id. So it goes to its route as the sender's repeat would, and the claim lets only one of them through.
 import { codeOf, invalidOption } from "../errors.ts";
-import type { Processed } from "../inbox/outcome.ts";
+import type { Processed } from "../message/outcome.ts";
 import { eventOf } from "../message/copy-name.ts";
 import { notesOf } from "../message/create-message.ts";
 import { identityDigest } from "../message/identity.ts";
 import type { Message } from "../message/message.ts";
 import { hasPayload } from "../message/same-payload.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { DigestSet } from "../operate/digest-set.ts";
 import { findGaps } from "../operate/replay/history-gaps.ts";
 import {

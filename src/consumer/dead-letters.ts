@@ -1,7 +1,7 @@
 import { invalidOption } from "../errors.ts";
 import type { DeclaredRoute } from "../inbox/routing/declared-route.ts";
-import { refuseOption } from "../message/refuse-option.ts";
-import { showValue } from "../message/show-value.ts";
+import { refuseOption } from "../options/refuse-option.ts";
+import { showValue } from "../util/show-value.ts";
 import { anyOf, anything, checkOptions, type Rule } from "../options/option-rules.ts";
 
 /**

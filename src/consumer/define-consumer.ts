@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { ignore, invalidOption } from "../errors.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { createLog, type Log } from "../observe/log.ts";
 import { checkOptions } from "../options/option-rules.ts";
 import type { Relay } from "../relay/create-relay.ts";

@@ -2,7 +2,7 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { InboxError, invalidOption } from "../errors.ts";
 import type { DryRun, DryRunOptions } from "../inbox/calls/dry-run.ts";
 import type { Message } from "../message/message.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { repairedMessage, type RepairChecks, type RouteRepair } from "../operate/repair-message.ts";
 import { homeName, isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { entrySource } from "../store/quarantine/entry-source.ts";

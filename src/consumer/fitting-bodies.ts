@@ -2,7 +2,7 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { InboxError } from "../errors.ts";
 import { property } from "../message/property.ts";
 import { describeIssues } from "../message/schema.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { refused, type Answer } from "../relay/answer.ts";
 import type { DeliveryContext, Destination } from "../relay/destination.ts";
 import { orderOf, originOf, type Effect } from "../relay/effect.ts";

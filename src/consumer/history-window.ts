@@ -1,6 +1,6 @@
 import { invalidOption } from "../errors.ts";
 import { retentionFrom } from "../inbox/options.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import type { Log } from "../observe/log.ts";
 import { maxDurationMs, minutesWarning, parseDuration, showDuration } from "../util/duration.ts";
 

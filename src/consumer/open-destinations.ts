@@ -3,7 +3,7 @@ import { InboxError, invalidOption } from "../errors.ts";
 import type { EffectCheck } from "../inbox/handlers/handler-outbox.ts";
 import { injectionOf, needsProvider } from "../inbox/handlers/injection.ts";
 import { describeIssues } from "../message/schema.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import type { RelayOptions } from "../relay/create-relay.ts";
 import type { Destination } from "../relay/destination.ts";
 import { acceptanceOf, issuesOf } from "./accepted-body.ts";

@@ -1,7 +1,7 @@
 import { InboxError } from "../errors.ts";
 import { asRequestedBefore } from "../inbox/handlers/effect-relatives.ts";
 import type { Requester } from "../inbox/handlers/former-names.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import type { Placed, PlaceEffects } from "../outbox/outbox-calls.ts";
 import type { StoreFacts } from "../store/connection.ts";
 import type { NamedEffect } from "../store/effects/effect-results.ts";

@@ -1,9 +1,9 @@
 import { InboxError, invalidOption } from "../errors.ts";
 import { ignoresType } from "../inbox/handlers/ignoring.ts";
 import type { Message } from "../message/message.ts";
-import { refuseOption } from "../message/refuse-option.ts";
+import { refuseOption } from "../options/refuse-option.ts";
 import { senderIn } from "../message/senders/sender.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { deletedFrom, findGaps } from "../operate/replay/history-gaps.ts";
 import {
   historyEntries,

@@ -1,6 +1,6 @@
 import { ignore, InboxError, invalidOption } from "../errors.ts";
 import type { Handler } from "../inbox/handler.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import type { ReplayHandler } from "../operate/replay/handler-effects.ts";
 import { planReplay, type ReplayPlan } from "../operate/replay/plan-replay.ts";
 import { replayTarget } from "../operate/replay/policy.ts";

@@ -7,7 +7,7 @@ import type { Format, RawDelivery } from "../message/formats/format.ts";
 import { anyChannel } from "../message/formats/producer.ts";
 import { withFormerIdentity } from "../message/former-identity.ts";
 import { isRejected, type Message, type Received } from "../message/message.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import type { OpenRoute } from "./open-route.ts";
 
 type Reading = Pick<OpenRoute, "format" | "definition">;

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { routeOverrideRules } from "./definition-rules.ts";
 import type { ConsumerChanges, ConsumerDefinition } from "./definition.ts";
 import type { RouteOverrides } from "./route-definition.ts";

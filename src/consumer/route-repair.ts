@@ -4,7 +4,7 @@ import { behindDecoder } from "../message/formats/decoded.ts";
 import { readJson } from "../message/json-document.ts";
 import { isRejected, type Received } from "../message/message.ts";
 import { fingerprintOf } from "../message/same-payload.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import {
   arrivedIdentity,
   bodyOf,

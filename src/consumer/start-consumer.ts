@@ -5,7 +5,7 @@ import { storedName } from "../inbox/routing/source-names.ts";
 import type { Run } from "../inbox/run/run.ts";
 import type { Work } from "../inbox/run/work.ts";
 import { allPaths, pathsIn } from "../message/former-paths.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import {
   aFlag,
   aFunction,

@@ -1,4 +1,4 @@
-import { showList, showValue } from "../message/show-value.ts";
+import { showList, showValue } from "../util/show-value.ts";
 import type { QueueFilter } from "../store/queue/queue-name.ts";
 import type { Facts } from "./facts.ts";
 

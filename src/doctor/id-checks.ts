@@ -1,5 +1,5 @@
 import { showDuration } from "../util/duration.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import type { IdFault } from "../observe/id-watch.ts";
 import type { FaultyIds } from "../store/doctor/id-faults.ts";
 import { ifAny, type Check, type Part, type Problem } from "./check.ts";

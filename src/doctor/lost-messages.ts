@@ -1,4 +1,4 @@
-import { shellWord, showValue } from "../message/show-value.ts";
+import { shellWord, showValue } from "../util/show-value.ts";
 import type { LostTime } from "../store/retention/report-use.ts";
 import { ifAny, type Problem } from "./check.ts";
 

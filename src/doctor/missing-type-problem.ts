@@ -1,4 +1,4 @@
-import { shellWord, showValue } from "../message/show-value.ts";
+import { shellWord, showValue } from "../util/show-value.ts";
 import type { MissingType } from "../store/doctor/missing-types.ts";
 import { countedPart, ifAny, type Part, type Problem } from "./check.ts";
 

@@ -1,4 +1,4 @@
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import type { LikelyRename } from "../store/doctor/likely-renames.ts";
 import { ifAny, type Check } from "./check.ts";
 

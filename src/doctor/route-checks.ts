@@ -1,4 +1,4 @@
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { likelyCauses } from "../message/refusal-reason.ts";
 import { refusalsOf, type RouteTraffic } from "../store/queue/route-traffic.ts";
 import { ifAny, type Check, type Part } from "./check.ts";

@@ -1,4 +1,4 @@
-import { shellWord, showList, showValue } from "../message/show-value.ts";
+import { shellWord, showList, showValue } from "../util/show-value.ts";
 import type { ConsumerState } from "../store/consumer-states.ts";
 import { standsStill, type SourceRow } from "../store/sources/list-sources.ts";
 import type { Stuck } from "../store/stuck/stuck.ts";

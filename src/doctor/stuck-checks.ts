@@ -1,4 +1,4 @@
-import { shellWord, showValue } from "../message/show-value.ts";
+import { shellWord, showValue } from "../util/show-value.ts";
 import { detourIn } from "../store/many-schemas/detour-name.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import type { Unrouted } from "../store/queue/unrouted.ts";

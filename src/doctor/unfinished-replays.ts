@@ -1,4 +1,4 @@
-import { shellWord, showValue } from "../message/show-value.ts";
+import { shellWord, showValue } from "../util/show-value.ts";
 import type { LastRun } from "../store/replay/last-runs.ts";
 import type { SourceRow } from "../store/sources/list-sources.ts";
 import type { Stuck } from "../store/stuck/stuck.ts";

@@ -1,5 +1,5 @@
 import { showDuration } from "../util/duration.ts";
-import { printable, showBytes, showValue } from "../message/show-value.ts";
+import { printable, showBytes, showValue } from "../util/show-value.ts";
 import { isOverdue } from "../store/retention/overdue.ts";
 import { ifAny, type Check, type Part } from "./check.ts";
 import { forecast } from "./growth.ts";

@@ -1,6 +1,6 @@
 import { turnAwayAdvice } from "../message/refusal-reason.ts";
 import { showDuration } from "../util/duration.ts";
-import { shellWord, showValue } from "../message/show-value.ts";
+import { shellWord, showValue } from "../util/show-value.ts";
 import { partName, partWords, type PausedPart } from "../store/queue/part-pauses.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
 import { countedPart, ifAny, type Check, type Part, type Problem } from "./check.ts";

@@ -5,7 +5,7 @@ import type { CallLimits } from "./calls/begin-limit.ts";
 import type { DryRun, DryRunOptions } from "./calls/dry-run.ts";
 import type { JoinedResult } from "./calls/joined-result.ts";
 import type { Given } from "./given.ts";
-import type { Processed } from "./outcome.ts";
+import type { Processed } from "../message/outcome.ts";
 import type { RouteRequests } from "./report/route-requests.ts";
 import type { DeclaredRoute } from "./routing/declared-route.ts";
 import type { Run, RunOptions } from "./run/run.ts";

@@ -5,7 +5,7 @@ import { hasSecondId } from "./claim/second-id.ts";
 import { conclude } from "./path/conclude.ts";
 import type { Item } from "./item.ts";
 import type { Copies, LaneContext } from "./lane-context.ts";
-import type { Processed } from "./outcome.ts";
+import type { Processed } from "../message/outcome.ts";
 import { notBegun } from "./run/acknowledgements.ts";
 import { finish } from "./path/finish.ts";
 import { ignoring } from "./handlers/ignoring.ts";

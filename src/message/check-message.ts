@@ -3,7 +3,7 @@ import { isDate, isUint8Array } from "node:util/types";
 import { maxIdBytes, maxKeyBytes, maxProducerBytes, maxTenantBytes, maxTypeBytes } from "./limits.ts";
 import type { RejectionCode } from "./message.ts";
 import { isOrigin } from "./origin.ts";
-import { showValue } from "./show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { isLongerThan, isStorableText } from "./text-rules.ts";
 
 /** An unchecked `MessageInput`: any field may hold anything. */

@@ -1,6 +1,6 @@
 import { invalidOption } from "../errors.ts";
 import { maxConsumerBytes } from "./limits.ts";
-import { showValue } from "./show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { isLongerThan, isStorableText } from "./text-rules.ts";
 
 /** Whether a value can be the name of a consumer, a producer or a destination. */

@@ -7,7 +7,7 @@ import { formPayload } from "./form-payload.ts";
 import type { Identity, Message, MessageInput, Received, RejectedMessage } from "./message.ts";
 import type { Origin } from "./origin.ts";
 import { rejectMessage } from "./reject-message.ts";
-import { showValue } from "./show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { decodeUtf8, withoutByteOrderMark } from "./utf8.ts";
 
 /**

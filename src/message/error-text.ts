@@ -1,14 +1,9 @@
 import { causes, codeOf, InboxError } from "../errors.ts";
 import { failedQuery, withoutCopiedValues, withoutOrmValues } from "./orm-text.ts";
-import { printable } from "./show-value.ts";
+import { printable } from "../util/show-value.ts";
+import { withoutCredentials } from "../util/url-credentials.ts";
 
 const longest = 500;
-
-/** Hides the user, password or token in every URL of a text. Linear. */
-export const withoutCredentials = (text: string): string =>
-  text.replace(/[^\s@]+@?/g, (part) =>
-    part.endsWith("@") ? part.replace(/:\/\/(?:[^/:]*:.*|[^/]*)@$/, "://***@") : part,
-  );
 
 // JSON.parse quotes the text that it could not read. That may be a payload.
 const quotedJson = /(?:Unexpected token .{0,20}?, )?(?:\.{3})?"[^]{0,200}"(?:\.{3})? is not valid JSON/gu;

@@ -4,7 +4,7 @@ import { anyOf, checkOptions, mustBe, required } from "../options/option-rules.t
 import { canonicalHash } from "./former-json-hash/canonical-hash.ts";
 import { jsonMeaning } from "./json-meaning.ts";
 import { minimalPointers, pointerTree, type PointerTree } from "./json-pointer.ts";
-import { showValue } from "./show-value.ts";
+import { showValue } from "../util/show-value.ts";
 
 /**
  * How payloads are compared. `json`: JSON objects and arrays by what they mean, everything else byte by byte. `except`: JSON

@@ -1,5 +1,5 @@
 import { invalidOption } from "../errors.ts";
-import { showValue } from "./show-value.ts";
+import { showValue } from "../util/show-value.ts";
 
 /**
  * Which ids contain the time they were made. `uuidv7`: RFC 9562, with dashes. `ulid`: 26 characters of Crockford's base

@@ -1,6 +1,6 @@
 import { invalidOption, type InboxError } from "../errors.ts";
 import { isStorableText } from "./text-rules.ts";
-import { showValue } from "./show-value.ts";
+import { showValue } from "../util/show-value.ts";
 
 /** A set of JSON pointers as a tree of keys. `leftOut` marks the end of a pointer. */
 export interface PointerTree {

@@ -1,5 +1,5 @@
 import { property } from "./property.ts";
-import { showValue } from "./show-value.ts";
+import { showValue } from "../util/show-value.ts";
 
 /** Where a message came from. It has the same form for all brokers. */
 export interface Origin {

@@ -1,4 +1,4 @@
-import { shellWord } from "./show-value.ts";
+import { shellWord } from "../util/show-value.ts";
 
 /** Runs the project's own `inbox`. Without `--no-install`, npx would fetch the unrelated package of that name. */
 export const launcher = "npx --no-install";

@@ -2,7 +2,7 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { InboxError } from "../errors.ts";
 import type { Message } from "./message.ts";
 import { property } from "./property.ts";
-import { printable, showValue } from "./show-value.ts";
+import { printable, showValue } from "../util/show-value.ts";
 
 /** `issues`: what the schema said, shortened. `error.code`: `invalid-payload`, or `malformed` if it is not JSON. */
 export type Validation<Data> =

@@ -1,4 +1,4 @@
-import type { Outcome } from "../inbox/outcome.ts";
+import type { Outcome } from "../message/outcome.ts";
 import { subscribe } from "./events.ts";
 import { processMetrics as metrics } from "./metrics.ts";
 import { reasonOf } from "./reason.ts";

@@ -1,4 +1,4 @@
-import type { Outcome } from "../inbox/outcome.ts";
+import type { Outcome } from "../message/outcome.ts";
 import type { Message } from "../message/message.ts";
 import { madeOf, type MadeOf } from "./made-of.ts";
 

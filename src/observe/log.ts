@@ -1,6 +1,6 @@
 import { invalidOption } from "../errors.ts";
 import { errorToLog } from "../message/error-text.ts";
-import { printable } from "../message/show-value.ts";
+import { printable } from "../util/show-value.ts";
 import { namesOf } from "./reason.ts";
 
 /** Takes log lines. `console`, pino and winston fit. */

@@ -1,5 +1,5 @@
 import { causes, InboxError } from "../errors.ts";
-import { printable } from "../message/show-value.ts";
+import { printable } from "../util/show-value.ts";
 
 // Not found in a bundle, where this package and your code are one file.
 const own = /^(?:file:\/\/)?(.*\/)observe\/place-of\.[jt]s$/.exec(import.meta.url)?.[1];

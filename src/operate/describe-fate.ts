@@ -1,4 +1,4 @@
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import type { Fate } from "../store/quarantine/fate.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 import { pauseEnd, type HoldingPause } from "./holding-pauses.ts";

@@ -1,7 +1,7 @@
 import { invalidOption } from "../errors.ts";
 import { identityDigest } from "../message/identity.ts";
 import type { Identity } from "../message/message.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { derivedEffectId, effectDigest } from "../outbox/effect-id.ts";
 import { effectEnds } from "../store/effects/effect-results.ts";
 import type { Store } from "../store/store.ts";

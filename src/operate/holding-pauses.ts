@@ -1,4 +1,4 @@
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { routeOf } from "../store/history/history-row.ts";
 import { detourIn } from "../store/many-schemas/detour-name.ts";

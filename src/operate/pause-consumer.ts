@@ -1,5 +1,5 @@
 import { invalidOption } from "../errors.ts";
-import { showList, showValue } from "../message/show-value.ts";
+import { showList, showValue } from "../util/show-value.ts";
 import type { StoreCore } from "../store/connection.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
 import { recordPartPause, type Pausable } from "../store/queue/part-pauses.ts";

@@ -1,5 +1,5 @@
 import { invalidOption } from "../errors.ts";
-import { showList, showValue } from "../message/show-value.ts";
+import { showList, showValue } from "../util/show-value.ts";
 import type { FoundEffect } from "../store/effects/cancel-many.ts";
 import type { Unsearched } from "../store/history/search-history.ts";
 import { openWaiting } from "../store/queue/list-waiting.ts";

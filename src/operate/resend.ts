@@ -1,5 +1,5 @@
 import { InboxError, invalidOption } from "../errors.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import {
   aFunction,
   aText,

@@ -3,7 +3,7 @@ import { hasCode, InboxError } from "../errors.ts";
 import { identityDigest } from "../message/identity.ts";
 import type { Identity } from "../message/message.ts";
 import { recordPlace } from "../message/record-id.ts";
-import { printable } from "../message/show-value.ts";
+import { printable } from "../util/show-value.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { decodes, encodedAdvice } from "../store/decoded-values.ts";
 import { findNames } from "../store/explain/find-traces.ts";

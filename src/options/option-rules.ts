@@ -1,5 +1,5 @@
 // Each options object has one table of rules. It lists the names that exist, and says which values each takes.
-import { refuseOption } from "../message/refuse-option.ts";
+import { refuseOption } from "./refuse-option.ts";
 import { refuseUnknownNames } from "./unknown-names.ts";
 
 /** Checks the value of one option. Throws `invalid-option`. */

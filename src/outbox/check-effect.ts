@@ -4,7 +4,7 @@ import { checkContent, checkIdentity, storableKey } from "../message/check-messa
 import { isName } from "../message/check-name.ts";
 import { computeFingerprint } from "../message/fingerprint.ts";
 import { maxConsumerBytes } from "../message/limits.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { refuseUnknownNames } from "../options/unknown-names.ts";
 import type { EffectAddress } from "../store/effects/cancel.ts";
 import type { AskedEffect, NewEffect } from "../store/effects/effect.ts";

@@ -1,4 +1,4 @@
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import type { Log } from "../observe/log.ts";
 import type { ChangeIn } from "../store/effects/cancel.ts";
 import type { NamedEffect } from "../store/effects/effect-results.ts";

@@ -1,5 +1,5 @@
 import { isDate } from "node:util/types";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 
 /** Thrown for a value that JSON cannot hold. The message says where it is, but not what it contains. */
 export class NotJsonError extends Error {

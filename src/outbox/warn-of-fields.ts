@@ -1,5 +1,5 @@
 import { property } from "../message/property.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { nearestName } from "../options/unknown-names.ts";
 
 const warnedOf = new Set<string>();

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { delayAfter, type Delays } from "../util/back-off.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import type { Unread } from "../queue/breaker-memory.ts";
 import { RetryGate } from "../queue/retry-gate.ts";
 import type { Take } from "../queue/next-step.ts";

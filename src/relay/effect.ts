@@ -1,5 +1,5 @@
 import { InboxError } from "../errors.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { decodeUtf8, withoutByteOrderMark } from "../message/utf8.ts";
 import { digestToSend } from "../store/converted-effect.ts";
 import { familyDigest } from "../store/effects/shared-ids.ts";

@@ -1,4 +1,4 @@
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { isSent, refused, type Answer, type Refused } from "./answer.ts";
 import type { Effect } from "./effect.ts";
 

@@ -1,5 +1,5 @@
 import { ignore } from "../errors.ts";
-import { shellWord, showValue } from "../message/show-value.ts";
+import { shellWord, showValue } from "../util/show-value.ts";
 import type { Log } from "../observe/log.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { isDestinationPaused } from "../store/queue/part-pauses.ts";

@@ -1,5 +1,5 @@
 import { errorToLog } from "../message/error-text.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { publish } from "../observe/events.ts";
 import { withoutText, type Log } from "../observe/log.ts";
 import { RecentOutcomes } from "../queue/recent-outcomes.ts";

@@ -1,4 +1,4 @@
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { resendSource } from "../store/history/resend-effects.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import type { Sealer } from "../store/sealer.ts";

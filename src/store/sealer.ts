@@ -1,6 +1,6 @@
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
 import { InboxError } from "../errors.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { convertedHeadersMark, formerOwner, type EffectName } from "./converted-effect.ts";
 import { safeJson } from "./safe-text.ts";
 

@@ -4,7 +4,7 @@ import { definitionOf, isConsumer, type Consumer } from "../consumer/define-cons
 import type { AnyPool } from "../consumer/definition.ts";
 import { Closers } from "../consumer/setup.ts";
 import { ignore, InboxError, invalidOption } from "../errors.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { isJoinedClient } from "../orm/joined-client.ts";
 import { isJoined } from "../orm/joined-mark.ts";
 import { kindOf } from "../orm/orm.ts";

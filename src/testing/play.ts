@@ -1,6 +1,6 @@
 import type { Client } from "pg";
 import type { MessageInput } from "../message/message.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import { noJit } from "../store/connection.ts";
 import { untilAtRest } from "./at-rest.ts";
 import type { Answer, Consumer, Deliveries, Report } from "./consumer.ts";

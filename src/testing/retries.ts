@@ -2,7 +2,7 @@ import type { Consumer } from "../consumer/define-consumer.ts";
 import { ignore } from "../errors.ts";
 import type { Work, WorkOptions } from "../inbox/run/work.ts";
 import { errorToLog } from "../message/error-text.ts";
-import { showValue } from "../message/show-value.ts";
+import { showValue } from "../util/show-value.ts";
 import type { Relay } from "../relay/create-relay.ts";
 import { skipPauses } from "../relay/skip-pauses.ts";
 import { textArray } from "../store/array.ts";

@@ -1,7 +1,7 @@
 import { codeOf } from "../errors.ts";
 import { isStoreAway } from "../inbox/failure/classify-error.ts";
 import type { RouteEngine } from "../inbox/engine.ts";
-import type { Processed } from "../inbox/outcome.ts";
+import type { Processed } from "../message/outcome.ts";
 import type { RouteRequests } from "../inbox/report/route-requests.ts";
 import { requestStateOf } from "../inbox/stored-webhooks/request-state.ts";
 import type { Received } from "../message/message.ts";

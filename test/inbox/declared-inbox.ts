@@ -2,7 +2,7 @@ import { defineConsumer } from "../../src/index.ts";
 import type { MessageHandler, MessageInput, Source } from "../../src/index.ts";
 import type { AnyPool } from "../../src/consumer/definition.ts";
 import type { Route } from "../../src/consumer/route.ts";
-import type { Processed } from "../../src/inbox/outcome.ts";
+import type { Processed } from "../../src/message/outcome.ts";
 import type { Run } from "../../src/inbox/run/run.ts";
 import { tuning } from "../../src/util/tuning.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";

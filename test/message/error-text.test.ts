@@ -3,9 +3,9 @@ import test from "node:test";
 import {
   errorToLog,
   errorToStore,
-  withoutCredentials,
   withoutSecrets,
 } from "../../src/message/error-text.ts";
+import { withoutCredentials } from "../../src/util/url-credentials.ts";
 import { errorShape } from "../../src/store/error-shape.ts";
 
 test("no error shows a password, and none is longer than a few lines or more than one", () => {

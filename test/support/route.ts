@@ -8,7 +8,7 @@ import type { Given } from "../../src/inbox/given.ts";
 import type { BatchHandler, Handler } from "../../src/inbox/handler.ts";
 import type { Limits } from "../../src/inbox/limits.ts";
 import type { InboxOptions } from "../../src/inbox/options.ts";
-import type { Processed } from "../../src/inbox/outcome.ts";
+import type { Processed } from "../../src/message/outcome.ts";
 import { RouteWatch } from "../../src/inbox/report/route-watch.ts";
 import type { Run, RunOptions } from "../../src/inbox/run/run.ts";
 import type { Work, WorkOptions } from "../../src/inbox/run/work.ts";

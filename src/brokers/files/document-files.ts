@@ -3,7 +3,7 @@ import { constants, type Dirent } from "node:fs";
 import { open, readdir, realpath, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { cannotRead } from "./cannot-read.ts";
-import { showList, showValue } from "../../message/show-value.ts";
+import { showList, showValue } from "../../util/show-value.ts";
 
 /** A document that was read. Of one that is too large, only the beginning is kept. */
 export interface DocumentFile {

@@ -1,6 +1,6 @@
 // Calls the functions that find the URL and the secret of an effect.
 import { ignore, InboxError } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { isAgain, refused, type Answer } from "../../relay/answer.ts";
 import { namedByTenant, type Effect } from "../../relay/effect.ts";
 import { answerOfError } from "../../relay/failure.ts";

@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
 import { invalidOption } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { binaryEvent, encodedAttribute, percentEncoded } from "../../relay/cloud-event.ts";
 import { wireId } from "../../relay/wire-id.ts";

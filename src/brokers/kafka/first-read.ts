@@ -1,5 +1,5 @@
 import type { Intake } from "../../inbox/source.ts";
-import { showList } from "../../message/show-value.ts";
+import { showList } from "../../util/show-value.ts";
 import { nameOf, type Assignment, type KafkaClient, type KafkaSession } from "./kafka-client.ts";
 
 export interface FirstReadParts {

@@ -1,6 +1,6 @@
 import type { Admin, ISocketFactory, Kafka as KafkaClass } from "kafkajs";
 import { ignore, invalidOption } from "../../errors.ts";
-import { refuseOption } from "../../message/refuse-option.ts";
+import { refuseOption } from "../../options/refuse-option.ts";
 import { answerWithin, within } from "../../util/within.ts";
 import {
   checkTopics,

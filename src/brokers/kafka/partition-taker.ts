@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ignore, InboxError } from "../../errors.ts";
 import type { SettledNote } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
-import { showList } from "../../message/show-value.ts";
+import { showList } from "../../util/show-value.ts";
 import { readBefore, withStarts } from "./first-read.ts";
 import {
   nameOf,

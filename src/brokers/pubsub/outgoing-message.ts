@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { InboxError } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { brokerEvent, encodedAttribute, type PlainOption } from "../../relay/cloud-event.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { digestId } from "../../relay/wire-id.ts";

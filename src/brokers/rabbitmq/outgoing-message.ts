@@ -1,5 +1,5 @@
 import { InboxError } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { isLongerThan } from "../../message/text-rules.ts";
 import { binaryEvent, type PlainOption, type SourceOption } from "../../relay/cloud-event.ts";
 import type { Effect } from "../../relay/effect.ts";

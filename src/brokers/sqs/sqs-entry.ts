@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { InboxError } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { decodeUtf8 } from "../../message/utf8.ts";
 import { brokerEvent, encodedAttribute, percentEncoded, type PlainOption } from "../../relay/cloud-event.ts";
 import type { Effect } from "../../relay/effect.ts";

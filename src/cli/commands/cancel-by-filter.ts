@@ -7,7 +7,7 @@ import { searchOf } from "../flags/waiting-filter.ts";
 import type { Io } from "../io.ts";
 import { cell, counted } from "../output/table.ts";
 import { printWaiting } from "../output/waiting-rows.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 
 /** The options of `inbox cancel`. */
 export interface CancelOptions extends DecisionOptions, CancelSearch {

@@ -9,7 +9,7 @@ import {
   type SeenIdentities,
 } from "../../message/formats/identify.ts";
 import { usualMaxLineBytes } from "../../message/limits.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { command } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { decodedAhead } from "../../message/formats/undecoded.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { driverFor } from "../../store/drivers/detect.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { migrateSchema, printMigrations } from "../../store/schema/install.ts";
 import { command, withStore, type StoreOptions } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { InboxError } from "../../errors.ts";
-import { printable } from "../../message/show-value.ts";
+import { printable } from "../../util/show-value.ts";
 import type { Admin } from "../../operate/admin-types.ts";
 import type { DecisionKind, QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";
 import { confirmCount, deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { showList, showValue } from "../../message/show-value.ts";
+import { showList, showValue } from "../../util/show-value.ts";
 import { rekey, sumUses, type KeyUse, type RekeyResult } from "../../operate/rekey.ts";
 import { findSchemas } from "../../store/many-schemas/find-schemas.ts";
 import { homeName } from "../../store/many-schemas/schema-stores.ts";

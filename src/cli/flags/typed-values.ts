@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { showList, showValue } from "../../message/show-value.ts";
+import { showList, showValue } from "../../util/show-value.ts";
 import { knownConsumers } from "../../store/queue/pauses.ts";
 import { queueStatus } from "../../store/queue/queue-status.ts";
 import { listRetention } from "../../store/retention/list-retention.ts";

@@ -1,4 +1,4 @@
-import { shellWord } from "../../message/show-value.ts";
+import { shellWord } from "../../util/show-value.ts";
 import { isError } from "../../util/is-error.ts";
 import { tsconfigOf } from "./tsconfig.ts";
 

@@ -1,4 +1,4 @@
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import {
   errorPlaceOf,
   isDerivedEffectId,

@@ -1,4 +1,4 @@
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { keyGaps, type KeyExplanation, type KeyLine } from "../../operate/explain-key.ts";
 import { historyDenied } from "../../operate/show-history.ts";
 import { exitCodes } from "../exit-codes.ts";

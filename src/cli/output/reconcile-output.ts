@@ -1,4 +1,4 @@
-import { printable } from "../../message/show-value.ts";
+import { printable } from "../../util/show-value.ts";
 import type { Difference } from "../../operate/reconcile/difference.ts";
 import type { ReconcileReport } from "../../operate/reconcile/reconcile.ts";
 import type { Io } from "../io.ts";

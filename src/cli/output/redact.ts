@@ -1,4 +1,4 @@
-import { withoutCredentials } from "../../message/error-text.ts";
+import { withoutCredentials } from "../../util/url-credentials.ts";
 import { percentDecoded } from "../../util/percent-decoded.ts";
 
 /** Removes secrets from a text. */

@@ -1,4 +1,4 @@
-import { printable, showBytes } from "../../message/show-value.ts";
+import { printable, showBytes } from "../../util/show-value.ts";
 import { forDuration, showDuration } from "../../util/duration.ts";
 import type { RetentionPlan } from "../../operate/retention/plan.ts";
 import type { LedgerCost } from "../../store/retention/measure-ledger.ts";

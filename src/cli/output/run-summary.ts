@@ -1,4 +1,4 @@
-import type { Outcome } from "../../inbox/outcome.ts";
+import type { Outcome } from "../../message/outcome.ts";
 import type { RunStats } from "../../inbox/run/run.ts";
 import { counted, countsOf } from "./table.ts";
 

@@ -1,4 +1,4 @@
-import { showBytes } from "../../message/show-value.ts";
+import { showBytes } from "../../util/show-value.ts";
 import type { Forecast } from "../../doctor/growth.ts";
 import { obstacleLines, retentionTables } from "./retention-status-output.ts";
 import type { RetentionStatus } from "../../operate/retention/retention-status.ts";

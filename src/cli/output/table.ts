@@ -1,5 +1,5 @@
 import { showDuration } from "../../util/duration.ts";
-import { printable } from "../../message/show-value.ts";
+import { printable } from "../../util/show-value.ts";
 import type { Io } from "../io.ts";
 
 /** What a table or a list of facts can show. */

@@ -1,5 +1,5 @@
 import { printedCommand, type CommandOptions } from "../../message/printed-command.ts";
-import { shellWord } from "../../message/show-value.ts";
+import { shellWord } from "../../util/show-value.ts";
 import type { Io } from "../io.ts";
 
 /** Gives a printed command the `--module` and the `--config` of the running one, so that it has the same keys and hides the same parts. */

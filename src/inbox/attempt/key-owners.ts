@@ -1,7 +1,7 @@
 // A key belongs to the rows that handlers change, and handlers under several names may change the same rows: a consumer and its
 // corrections, or both names of a rename. A process may know only one of those names, so a transaction locks the key under each.
 import { hasCode } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { query } from "../../store/connection.ts";
 import { formerNames, otherNames } from "../../store/former-names.ts";
 import { correctedBy } from "../../store/replay/runs.ts";

@@ -3,7 +3,7 @@ import { RetryGate } from "../../queue/retry-gate.ts";
 import type { RetryRun } from "../../queue/retry-limit.ts";
 import { recallSpared, sparedSources } from "../../store/queue/spared.ts";
 import type { LaneContext } from "../lane-context.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 
 const probes = 3;
 const mostAtOnce = 1_000;

@@ -1,4 +1,4 @@
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { isRefusal, type Failure } from "../failure/failure.ts";

@@ -1,5 +1,5 @@
 import { InboxError } from "../../errors.ts";
-import type { TryLater } from "../outcome.ts";
+import type { TryLater } from "../../message/outcome.ts";
 
 /** What a receiver or a Lambda function adds to a call of `process` or `processBatch`. */
 export interface CallLimits {

@@ -8,7 +8,7 @@ import { quarantineReceived } from "../failure/quarantine-received.ts";
 import { keyOf, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { itemToHandle, newItem } from "../new-item.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import { ensureRequestState, isWebhook } from "../stored-webhooks/request-state.ts";
 import { createAcceptLanes } from "../worker/accept.ts";
 import type { Lanes } from "../worker/lanes.ts";

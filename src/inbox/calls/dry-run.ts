@@ -15,7 +15,7 @@ import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { newItem } from "../new-item.ts";
 import { receive } from "./receive.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { NativeQuery } from "../../orm/orm-kind.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
 import { markAsDeclared } from "../../store/effects/relatives.ts";

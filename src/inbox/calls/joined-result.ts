@@ -7,7 +7,7 @@ import { raiseSequences } from "../../store/raise-sequences.ts";
 import type { Store } from "../../store/store.ts";
 import { isDone, type Known } from "../claim/known.ts";
 import type { LaneContext } from "../lane-context.ts";
-import type { Outcome, Processed } from "../outcome.ts";
+import type { Outcome, Processed } from "../../message/outcome.ts";
 
 /** What happened to a message inside your transaction. `applied` is true once you commit. */
 export interface JoinedResult<Result> {

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { within } from "../../util/within.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import type { Pause } from "../worker/pause.ts";
 import type { BeginLimit } from "./begin-limit.ts";
 

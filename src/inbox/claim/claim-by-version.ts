@@ -7,7 +7,7 @@ import { readVersion, type EntityVersion } from "./read-version.ts";
 import type { Claiming } from "./claiming.ts";
 import type { Known } from "./known.ts";
 import type { Message } from "../../message/message.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { publish } from "../../observe/events.ts";
 import type { LaneContext } from "../lane-context.ts";
 

@@ -1,6 +1,6 @@
 import { withoutCredentials } from "../../message/credential-headers.ts";
 import { needsDecisionHeader } from "../../message/needs-decision.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { requestHeader } from "../../message/stored-webhook.ts";
 import { checkEffect } from "../../outbox/check-effect.ts";
 import type { DeadLetter } from "../../store/quarantine/request-letter.ts";

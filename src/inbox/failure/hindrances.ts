@@ -3,7 +3,7 @@ import { firstDelay } from "../../queue/retry.ts";
 import { KeyHeld } from "../../store/transaction/key-locks.ts";
 import type { Item } from "../item.ts";
 import type { InboxSettings } from "../options.ts";
-import type { TryLater } from "../outcome.ts";
+import type { TryLater } from "../../message/outcome.ts";
 import { asError } from "./classify-error.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { recordAwaited, recordHeld, thinBusy } from "../../store/queue/attempts.ts";
 import { findKeyHolder, KeyHeld } from "../../store/transaction/key-locks.ts";
 import { within } from "../../util/within.ts";

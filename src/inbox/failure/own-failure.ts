@@ -1,6 +1,6 @@
 // The facts of a message that has failed alone in its transaction, which is rolled back by now.
 import { InboxError, PermanentError } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { listened, publish } from "../../observe/events.ts";
 import { reasonOf } from "../../observe/reason.ts";
 import { judgeTimeout } from "../breaker/judge-timeout.ts";

@@ -2,7 +2,7 @@ import { waitAfter } from "../../queue/wait-after.ts";
 import { putOffMessage, type PutOffAnswer } from "../../store/queue/put-off.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import type { Ending } from "../path/steps.ts";
 import { storedMessage } from "../stored-message.ts";
 import { leaveFollowers, orderAfter } from "../key-order.ts";

@@ -6,7 +6,7 @@ import { quarantineMessage } from "../../store/quarantine/quarantine-message.ts"
 import type { Item } from "../item.ts";
 import { leaveFollowers, parksKey } from "../key-order.ts";
 import type { LaneContext } from "../lane-context.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import type { Quarantining, Recorded } from "../path/steps.ts";
 import { storedMessage } from "../stored-message.ts";
 import { deadLetterOf } from "./dead-letter.ts";

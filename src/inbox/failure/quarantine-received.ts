@@ -8,7 +8,7 @@ import { quarantineMessage, type QuarantineInsert } from "../../store/quarantine
 import { announce } from "../report/announce.ts";
 import { asError } from "./classify-error.ts";
 import type { LaneContext } from "../lane-context.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 
 /**
  * Stores a delivery in quarantine that could not be read as a message. It has no id, so a redelivery cannot

@@ -1,5 +1,5 @@
 import { InboxError } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { inTurn, outsideHandlers } from "../../orm/handler-scope.ts";
 import { markWaiter } from "../../util/awaited.ts";
 import { groupBy } from "../../util/group-by.ts";

@@ -3,7 +3,7 @@ import { addNotes, notesOf } from "../../message/create-message.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { formerTopics, isDeadLetterName } from "../../message/former-topic.ts";
 import type { Message } from "../../message/message.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { onlyReads } from "../../orm/only-reads.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";

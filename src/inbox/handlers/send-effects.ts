@@ -1,5 +1,5 @@
 import { ignore, InboxError } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
 import { knownEffects } from "../../store/effects/known-effects.ts";
 import { BuiltStatement, type QueryResult } from "../../store/statement.ts";

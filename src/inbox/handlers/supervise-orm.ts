@@ -1,4 +1,4 @@
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Closable, OrmTransaction } from "../../store/transaction/opened-transaction.ts";
 import type { LaneContext } from "../lane-context.ts";

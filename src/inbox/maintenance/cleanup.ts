@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { Log } from "../../observe/log.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import type { RetentionRow } from "../../store/retention/list-retention.ts";

@@ -15,7 +15,7 @@ import type { Trouble } from "../report/health.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { itemToHandle } from "../new-item.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import { idempotent } from "../protection.ts";
 import { passOutcome } from "../path/finish.ts";
 import { createWorker, type Worker, type WorkerParts } from "../worker/worker.ts";

@@ -3,7 +3,7 @@ import type { Message } from "../../message/message.ts";
 import { waitsOf } from "../../store/queue/waits.ts";
 import type { Store } from "../../store/store.ts";
 import type { RouteEngine } from "../engine.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
 import { soon } from "./hand-over.ts";
 import type { SchemasRun } from "./schemas-run.ts";

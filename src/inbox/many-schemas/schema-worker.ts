@@ -14,7 +14,7 @@ import { InFlight } from "../in-flight.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { itemToHandle } from "../new-item.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import { finish, passOutcome } from "../path/finish.ts";
 import { createWorker, type OneWorker } from "../worker/worker.ts";
 import type { Detour } from "./detour.ts";

@@ -2,7 +2,7 @@
 import type { Item } from "../item.ts";
 import { leave } from "../key-order.ts";
 import type { LaneContext } from "../lane-context.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import { announce, compareRoutes } from "../report/announce.ts";
 import { notBegun } from "../run/acknowledgements.ts";
 import type { Ending } from "./steps.ts";

@@ -9,7 +9,7 @@ import type { ErrorKind } from "../failure/classify-error.ts";
 import type { Failure } from "../failure/failure.ts";
 import type { Hindrance } from "../failure/hindrances.ts";
 import type { Batch, Item } from "../item.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 
 /** Each step is about some messages. Where it says "the message", there is only one. */
 interface About {

@@ -1,6 +1,6 @@
 import { errorToLog } from "../../message/error-text.ts";
 import type { RefusalReason } from "../../message/refusal-reason.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { LostTime } from "../../store/retention/report-use.ts";
 import type { Stuck } from "../../store/stuck/stuck.ts";
 import type { HealthNote } from "../../store/workers/heartbeat.ts";

@@ -1,4 +1,4 @@
-import type { Outcome } from "../outcome.ts";
+import type { Outcome } from "../../message/outcome.ts";
 
 /** How many messages had each outcome. */
 export type OutcomeCounts = Readonly<Record<Outcome, number>>;

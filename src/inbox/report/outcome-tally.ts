@@ -4,7 +4,7 @@ import type { Log } from "../../observe/log.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { addToTallies, type RouteCount, type RouteOutcome } from "../../store/route-tally.ts";
 import { addToTally, type OutcomeCount } from "../../store/tally.ts";
-import type { Outcome } from "../outcome.ts";
+import type { Outcome } from "../../message/outcome.ts";
 import { RouteCounts } from "./route-counts.ts";
 import type { RouteNotes, RouteWatch } from "./route-watch.ts";
 

@@ -6,7 +6,7 @@ import { ignoresType, wasIgnored } from "../handlers/ignoring.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { warnOfSpelling } from "./warn-of-spelling.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 
 /**
  * Counts an applied message as ignored too, if no handler took it. It stays among the applied messages, because earlier releases

@@ -1,4 +1,4 @@
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { Log } from "../../observe/log.ts";
 import { shortDigest } from "../../queue/breaker.ts";
 import type { StoreCore } from "../../store/connection.ts";

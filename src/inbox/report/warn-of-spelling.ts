@@ -1,5 +1,5 @@
 import { notesOf } from "../../message/create-message.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { Log } from "../../observe/log.ts";
 import { handledTypes, plainType } from "../handlers/handled-types.ts";
 import { ignoresType } from "../handlers/ignoring.ts";

@@ -2,7 +2,7 @@ import { InboxError } from "../../errors.ts";
 import { publish } from "../../observe/events.ts";
 import type { Log } from "../../observe/log.ts";
 import { OutcomeCounter } from "../report/outcome-counts.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import type { Delivery, Settlement, Source } from "../source.ts";
 
 /** The outcome of messages that go back to the broker unhandled, because the process stops or the source reads them again. */

@@ -12,7 +12,7 @@ import { groupBy } from "../../util/group-by.ts";
 import { within } from "../../util/within.ts";
 import { asError, isStoreAway } from "../failure/classify-error.ts";
 import type { RouteEngine } from "../engine.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 
 /** Long enough for a schema to count as silent. */
 const turnMs = 5_000;

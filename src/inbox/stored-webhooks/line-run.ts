@@ -1,5 +1,5 @@
 import type { StoredWebhook } from "../../store/queue/webhook-state.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import type { Round, RunFailure, Step, Verdict } from "./round.ts";
 
 /** A step of a round, while lanes work on it. */

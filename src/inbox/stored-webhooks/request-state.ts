@@ -2,7 +2,7 @@ import { addNotes, notesOf } from "../../message/create-message.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
 import type { WebhookRequest } from "../../message/stored-webhook.ts";
 import type { Unapplied } from "../../store/queue/unapplied.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import type { OpenRequest } from "./open-request.ts";
 
 /** Keeps the messages of one call from overtaking stored webhooks with their keys. */

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore, InboxError } from "../../errors.ts";
-import { shellWord, showValue } from "../../message/show-value.ts";
+import { shellWord, showValue } from "../../util/show-value.ts";
 import type { Log } from "../../observe/log.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { readPauses, type Pauses, type PauseSeen } from "../../store/queue/pauses.ts";
 import { within } from "../../util/within.ts";
-import type { TryLater } from "../outcome.ts";
+import type { TryLater } from "../../message/outcome.ts";
 
 const freshMs = 500;
 const answerMs = 1_000;

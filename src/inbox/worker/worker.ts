@@ -20,7 +20,7 @@ import { ConsumerWatch } from "./consumer-watch.ts";
 import { DueWatch } from "./due-watch.ts";
 import { joinCall } from "./join-call.ts";
 import { createLanes, type Lane, type Lanes } from "./lanes.ts";
-import type { Processed } from "../outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import { PoolShare } from "./pool-share.ts";
 import { QueueFeed } from "./queue-feed.ts";
 import { Rereader } from "./rereader.ts";

@@ -1,6 +1,6 @@
 import { SaxesParser, type SaxesTagNS } from "saxes";
 import type { Fault } from "../check-message.ts";
-import { showValue } from "../show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { decodeUtf8, withoutByteOrderMark } from "../utf8.ts";
 
 /** A name and the scheme it belongs to. */

@@ -1,6 +1,6 @@
 import { causes, codeOf, InboxError, isPermanent } from "../../errors.ts";
 import { within } from "../../util/within.ts";
-import { printable } from "../show-value.ts";
+import { printable } from "../../util/show-value.ts";
 import { malformed, type RawDelivery, type ReadItem } from "./format.ts";
 
 /** Reads a delivery with a function of the user. */

@@ -5,7 +5,7 @@ import { isRejected, type Received } from "../message.ts";
 import { property } from "../property.ts";
 import { rejectMessage } from "../reject-message.ts";
 import { parseRfc3339 } from "../rfc3339.ts";
-import { showValue } from "../show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { fieldNames, missingAttribute } from "./no-id.ts";
 
 /** What the transport knows about an event. */

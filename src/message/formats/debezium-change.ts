@@ -1,7 +1,7 @@
 import { canonicalJson } from "../canonical-json.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { maxIdBytes } from "../limits.ts";
-import { showValue } from "../show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { decodeUtf8 } from "../utf8.ts";
 import { fault, ignored, malformed, readAs, refused } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";

@@ -3,7 +3,7 @@ import { producerReader, producerRules, type NamedProducer } from "./producer.ts
 import { ignored, isFault, readAs, refused, type Format, type RawDelivery, type Why } from "./format.ts";
 import { headerTexts, headerValue, keyText, optionalHeader, type IdRule } from "./header-value.ts";
 import { headerNames, noId } from "./no-id.ts";
-import { showValue } from "../show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { decodeUtf8 } from "../utf8.ts";
 import { anyOf, aText, checkOptions } from "../../options/option-rules.ts";
 import { isHeartbeat, unwrapSchema } from "./debezium-schema.ts";

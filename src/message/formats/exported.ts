@@ -3,7 +3,7 @@ import { readJson } from "../json-document.ts";
 import { isRejected, type MessageInput, type Received } from "../message.ts";
 import { property } from "../property.ts";
 import { rejectMessage } from "../reject-message.ts";
-import { showValue } from "../show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 
 /**
  * Writes a message as a CloudEvent. Base64 keeps every byte of the payload. The extension `inboxparts` has what CloudEvents

@@ -1,5 +1,5 @@
 import { invalidOption } from "../../errors.ts";
-import { showValue } from "../show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { cloudevents } from "./cloudevents-format.ts";
 import { debeziumChange } from "./debezium-change.ts";
 import { debeziumOutbox } from "./debezium-outbox.ts";

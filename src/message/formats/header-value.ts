@@ -1,6 +1,6 @@
 import { isUint8Array } from "node:util/types";
 import type { Fault } from "../check-message.ts";
-import { showValue } from "../show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { decodeUtf8 } from "../utf8.ts";
 import { decodeJsonValue } from "./json-value.ts";
 

@@ -1,6 +1,6 @@
 import type { Fault } from "../check-message.ts";
 import type { JsonDocument } from "../json-document.ts";
-import { showValue } from "../show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { fault, isFault } from "./format.ts";
 import { fieldNames, noId } from "./no-id.ts";
 

@@ -1,7 +1,7 @@
 import { noteCopy } from "../copies.ts";
 import { identityDigest } from "../identity.ts";
 import { isRejected, type Message, type Received } from "../message.ts";
-import { showValue } from "../show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { rejectDelivery, type RawDelivery } from "./format.ts";
 import { noteDelivery, noteUnread } from "./kept-delivery.ts";
 import { isUndecoded } from "./undecoded.ts";

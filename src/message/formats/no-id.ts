@@ -1,5 +1,5 @@
 import type { Fault } from "../check-message.ts";
-import { printable, showValue } from "../show-value.ts";
+import { printable, showValue } from "../../util/show-value.ts";
 import { eachHeader, headerValue, type IdRule } from "./header-value.ts";
 
 const maxNames = 20;

@@ -3,7 +3,7 @@ import { addNotes, changeMessage } from "../create-message.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { isRejected, type Message, type Received, type RejectedMessage } from "../message.ts";
 import { property } from "../property.ts";
-import { refuseOption } from "../refuse-option.ts";
+import { refuseOption } from "../../options/refuse-option.ts";
 import { timeRule } from "../read-time.ts";
 import { rejectMessage } from "../reject-message.ts";
 import { fault, isFault, type Format, type RawDelivery, type ReadItem, type Why } from "./format.ts";

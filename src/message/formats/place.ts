@@ -1,8 +1,8 @@
 import type { Fault } from "../check-message.ts";
 import type { JsonDocument } from "../json-document.ts";
 import { parsePointer } from "../json-pointer.ts";
-import { refuseOption } from "../refuse-option.ts";
-import { showValue } from "../show-value.ts";
+import { refuseOption } from "../../options/refuse-option.ts";
+import { showValue } from "../../util/show-value.ts";
 import { isFault, type RawDelivery } from "./format.ts";
 import { headerValue } from "./header-value.ts";
 import { jsonField } from "./json-field.ts";

@@ -1,6 +1,6 @@
 import { invalidOption } from "../../errors.ts";
 import { checkIdentity } from "../check-message.ts";
-import { printable, showValue } from "../show-value.ts";
+import { printable, showValue } from "../../util/show-value.ts";
 import { refuseInvisible } from "../check-name.ts";
 import { anything, checkOptions, type OptionRules } from "../../options/option-rules.ts";
 import { partRules, type PartOptions } from "./parts.ts";

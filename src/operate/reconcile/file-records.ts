@@ -2,7 +2,7 @@ import type { FileHandle } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 import { foreignFormat } from "../../brokers/files/input.ts";
 import { jsonSyntaxError } from "../../message/json-syntax.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { decodeUtf8, withoutByteOrderMark } from "../../message/utf8.ts";
 import { objectFields, type ListRecord, type SentColumns } from "./list-record.ts";
 import { refused } from "./sent-fields.ts";

@@ -1,6 +1,6 @@
 import type { FingerprintMode } from "../../message/fingerprint.ts";
 import { property } from "../../message/property.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { sentMessage } from "./sent-fields.ts";
 import type { SentDefaults, SentMessage } from "./sent.ts";
 

@@ -8,7 +8,7 @@ import {
   type FingerprintMode,
 } from "../../message/fingerprint.ts";
 import { readTime } from "../../message/read-time.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { SentDefaults, SentMessage } from "./sent.ts";
 
 /** An unchecked line or row. A field that is null is missing. */

@@ -1,6 +1,6 @@
 import { ignore, invalidOption } from "../../errors.ts";
 import { fingerprintMode, type FingerprintMode, type FingerprintOptions } from "../../message/fingerprint.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { DriverConnection } from "../../store/drivers/driver.ts";
 import { driverFor } from "../../store/drivers/detect.ts";
 import { inSchema } from "../../store/in-schema.ts";

@@ -1,5 +1,5 @@
 import { pipeline, Readable } from "node:stream";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { listFields, type ListField, type ListRecord, type SentColumns } from "./list-record.ts";
 
 /** Where a table begins in its file, and how its cells are separated. */

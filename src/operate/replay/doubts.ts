@@ -1,5 +1,5 @@
 // A decision about an unreadable delivery names no id. A replay does not look for its message, and lists the cases instead.
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { findDecidedDeliveries } from "../../store/replay/find-decisions.ts";
 import type { Chooser } from "./choose.ts";

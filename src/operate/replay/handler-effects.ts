@@ -3,7 +3,7 @@ import type { BatchHandler, HandlerContext, MessageHandler } from "../../inbox/h
 import { callAround, type Around } from "../../inbox/handlers/around.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Identity, Message } from "../../message/message.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { openGate, type EffectGate } from "../../store/effects/effect-gate.ts";
 import type { ReplayTarget } from "./policy.ts";
 

@@ -1,7 +1,7 @@
 // The ledger has the id of each message, so an id without a row in the history is a gap. But the ledger does not name the route, and some
 // routes keep no ids. For those cases, what the processes have reported decides.
 import { createIdentityDigest } from "../../message/identity.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import {
   endOfSample,
   handledIds,

@@ -6,7 +6,7 @@ import { areOtherScopes, scopeIn, secondIdHeader } from "../../message/id-scope.
 import { identityDigest } from "../../message/identity.ts";
 import { isRejected, type Message } from "../../message/message.ts";
 import { restoredOrigin } from "../../message/origin.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import {
   historyOfMessages,

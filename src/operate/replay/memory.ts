@@ -3,7 +3,7 @@ import { idTimeReader, type IdTime } from "../../message/id-time.ts";
 import { createIdentityDigest } from "../../message/identity.ts";
 import type { Message } from "../../message/message.ts";
 import { hasPayload } from "../../message/same-payload.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { isHomeOf, type Home } from "../../store/many-schemas/home.ts";
 import type { Store } from "../../store/store.ts";
 import { lastForgetfulPurge } from "../../store/replay/find-decisions.ts";

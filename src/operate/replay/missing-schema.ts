@@ -1,5 +1,5 @@
 import type { Message } from "../../message/message.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { Home } from "../../store/many-schemas/home.ts";
 import type { Store } from "../../store/store.ts";
 

@@ -2,7 +2,7 @@
 import { InboxError } from "../../errors.ts";
 import type { Message } from "../../message/message.ts";
 import { hasPayload } from "../../message/same-payload.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { lineageOf } from "../../store/replay/find-decisions.ts";
 import { findProducersWithTenants, findTenantIds } from "../../store/replay/find-tenant-ids.ts";

@@ -2,8 +2,8 @@ import { InboxError } from "../../errors.ts";
 import { anyOf, anything, aWholeNumber, checkOptions, mustBe } from "../../options/option-rules.ts";
 import { checkConsumer, checkName } from "../../message/check-name.ts";
 import { maxConsumerBytes } from "../../message/limits.ts";
-import { refuseOption } from "../../message/refuse-option.ts";
-import { showValue } from "../../message/show-value.ts";
+import { refuseOption } from "../../options/refuse-option.ts";
+import { showValue } from "../../util/show-value.ts";
 
 /**
  * What happens to effects that the handler requests. `refuse`: the replay ends at the first one. `drop`: they are counted

@@ -1,5 +1,5 @@
 import type { Item } from "../../inbox/item.ts";
-import type { Processed } from "../../inbox/outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import { notesOf } from "../../message/create-message.ts";
 import type { SkipReason } from "./choose.ts";
 

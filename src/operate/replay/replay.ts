@@ -12,7 +12,7 @@ import { needsDecisionText } from "../../message/needs-decision.ts";
 import { fingerprintOf, hasPayload } from "../../message/same-payload.ts";
 import { tuning } from "../../util/tuning.ts";
 import { errorToStore } from "../../message/error-text.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { knownEffectWatch, type OnKnownEffect } from "../../store/effects/known-effects.ts";
 import type { Decider } from "../../store/quarantine/decision.ts";
 import { rememberReplayed } from "../../store/replay/replayed.ts";

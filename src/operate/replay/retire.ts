@@ -1,7 +1,7 @@
 import { anything, aText, aWholeNumber, checkOptions, required } from "../../options/option-rules.ts";
 import { InboxError, invalidOption } from "../../errors.ts";
 import { checkConsumer } from "../../message/check-name.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { Decider } from "../../store/quarantine/decision.ts";
 import {
   compareConsumers,

@@ -2,7 +2,7 @@
 // archive has none.
 import { InboxError } from "../../errors.ts";
 import { isRejected } from "../../message/message.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
 import type { Home } from "../../store/many-schemas/home.ts";
 import { readBodies, type StoredMessage, type StoredRange } from "../../store/queue/read-bodies.ts";

@@ -1,5 +1,5 @@
 import { InboxError } from "../../errors.ts";
-import { showList } from "../../message/show-value.ts";
+import { showList } from "../../util/show-value.ts";
 import { textArray } from "../array.ts";
 import { query, type StoreCore } from "../connection.ts";
 import { quoteSchema } from "../schema/schema-name.ts";

@@ -1,5 +1,5 @@
 import { InboxError } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { bodyArray } from "../array.ts";
 import type { StoreFacts } from "../connection.ts";
 import { safeText } from "../safe-text.ts";

@@ -2,7 +2,7 @@
 // So no statement takes long, also if nothing matches, and the reader can stop after any step and continue later.
 import { invalidOption } from "../../errors.ts";
 import { storableKey } from "../../message/check-message.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { textArray } from "../array.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
 import { digestIn, findByWireId } from "../explain/by-wire-id.ts";

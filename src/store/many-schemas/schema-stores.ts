@@ -1,7 +1,7 @@
 import { invalidOption } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import type { Message } from "../../message/message.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import type { Driver } from "../drivers/driver.ts";
 import { quoteSchema } from "../schema/schema-name.ts";
 import type { Store } from "../store.ts";

@@ -1,6 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import { computeFingerprint, type Fingerprint } from "../../message/fingerprint.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { numberArray } from "../array.ts";
 import { onlyValue, queryCommitted, transaction, type Connection, type StoreCore } from "../connection.ts";
 import { queueOf } from "../queue/queue-name.ts";

@@ -1,5 +1,5 @@
 import { hasCode, InboxError, invalidOption } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 
 /**
  * Lets a role do everything in the schema but change it: consume, relay, decide and clean up. `docs/deploying.md` lists

@@ -1,5 +1,5 @@
 import { invalidOption } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 
 /** Quotes a schema name for SQL. Only plain names are allowed, because the name also stands inside texts and function bodies. */
 export function quoteSchema(name: string): string {

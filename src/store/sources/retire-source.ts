@@ -1,5 +1,5 @@
 import { InboxError } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { onlyValue, query, transaction, undone, type StoreCore } from "../connection.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { sourceKey } from "./progress.ts";

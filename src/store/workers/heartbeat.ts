@@ -1,5 +1,5 @@
 import { InboxError } from "../../errors.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { textArray } from "../array.ts";
 import { transaction, query, type Connection, type StoreCore } from "../connection.ts";
 import { version } from "../version.ts";

@@ -1,5 +1,5 @@
 import type { Answer, RequestMark } from "../../inbox/calls/answers.ts";
-import type { Processed } from "../../inbox/outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import type { CallLimits } from "../../inbox/calls/begin-limit.ts";
 import { notesOf } from "../../message/create-message.ts";
 import type { Message } from "../../message/message.ts";

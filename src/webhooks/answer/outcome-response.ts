@@ -1,4 +1,4 @@
-import type { Outcome, Processed } from "../../inbox/outcome.ts";
+import type { Outcome, Processed } from "../../message/outcome.ts";
 import { codeOf } from "../../errors.ts";
 import { problemResponse } from "./problem.ts";
 

@@ -1,6 +1,6 @@
 import { hasCode, isConnectionLost } from "../../errors.ts";
 import type { RouteEngine } from "../../inbox/engine.ts";
-import type { Processed } from "../../inbox/outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import type { Received } from "../../message/message.ts";
 
 /** Each failure removes one stale connection from the pool. */

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasWaitedInVain } from "../../inbox/failure/classify-error.ts";
 import type { RouteEngine } from "../../inbox/engine.ts";
-import type { Processed } from "../../inbox/outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import type { Received } from "../../message/message.ts";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { Permits } from "../../util/permits.ts";

@@ -1,7 +1,7 @@
 import { PermanentError } from "../../errors.ts";
 import { ensureRequestState } from "../../inbox/stored-webhooks/request-state.ts";
 import type { Message, Received } from "../../message/message.ts";
-import { showValue } from "../../message/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { requestHeader, requestIn } from "../../message/stored-webhook.ts";
 import type { AnyRequest } from "../read/served-request.ts";
 

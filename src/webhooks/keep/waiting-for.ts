@@ -1,6 +1,6 @@
 import { codeOf, InboxError } from "../../errors.ts";
 import { causeOf, isRefusal } from "../../inbox/failure/failure.ts";
-import type { Processed } from "../../inbox/outcome.ts";
+import type { Processed } from "../../message/outcome.ts";
 import { requestStateOf } from "../../inbox/stored-webhooks/request-state.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { isRejected, type Received } from "../../message/message.ts";
