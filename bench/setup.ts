@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import pg from "pg";
-import { startServer, type ServerOptions } from "../src/local-postgres/server.ts";
+import { startServer, type ServerOptions } from "../src/testing/local-postgres/server.ts";
 import { killWithUs } from "../test/support/kill-with-us.ts";
 
 export interface Server {

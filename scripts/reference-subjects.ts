@@ -20,7 +20,7 @@ export const subjects: readonly Subject[] = [
     title: "The consumer and its routes",
     about: "`defineConsumer`, routes, retries and `start`",
     names: /^(?:RetryOptions|ConsumerModuleOptions|DueReport)$/,
-    folders: /^(?:consumer|service|nestjs)/,
+    folders: /^(?:consumer|integrations\/nestjs)/,
   },
   {
     page: "handlers",
@@ -72,7 +72,7 @@ export const subjects: readonly Subject[] = [
     title: "Monitoring and the console",
     about: "health, the doctor, logs, metrics and the console",
     names: /(?:Health|Stats)$/,
-    folders: /^(?:doctor|observe|telemetry|console|store\/stuck)/,
+    folders: /^(?:doctor|observe|integrations\/telemetry|console|store\/stuck)/,
   },
   {
     page: "quarantine",

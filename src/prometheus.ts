@@ -4,5 +4,5 @@ export {
   prometheusName,
   type PrometheusMetrics,
   type PrometheusRegistry,
-} from "./telemetry/prometheus.ts";
-export type { MeterOptions } from "./telemetry/meter.ts";
+} from "./integrations/telemetry/prometheus.ts";
+export type { MeterOptions } from "./integrations/telemetry/meter.ts";

@@ -19,7 +19,7 @@ test("a service that consumes loads no command line and no local PostgreSQL", as
   for (const broker of ["http", "kafka", "nats", "pubsub", "rabbitmq", "sqs"]) {
     const { sources, packages, bytes } = await loadedBy(["index", broker]);
     assert.ok(sources.includes("src/inbox/attempt/attempt.ts"));
-    const wrong = /^src\/(?:cli|local-postgres)\b/;
+    const wrong = /^src\/(?:cli|testing\/local-postgres)\b/;
     assert.deepEqual(
       sources.filter((path) => wrong.test(path)),
       [],

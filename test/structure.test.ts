@@ -18,7 +18,7 @@ interface Import {
 }
 
 /** Small helpers that every layer may import. */
-const ground = ["errors", "util", "options"];
+const ground = ["errors", "util"];
 
 /** What each layer of `src/` may import, besides itself and the ground. A layer may use what stands above it here. */
 const arrows: Readonly<Record<string, readonly string[]>> = {
@@ -29,11 +29,10 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   store: ["orm", "message"],
   outbox: ["store", "message", "observe/log"],
   observe: ["message"],
-  options: [],
-  queue: ["options", "store", "message", "observe"],
+  queue: ["store", "message", "observe"],
   doctor: ["store", "message", "observe"],
-  inbox: ["orm", "options", "queue", "outbox", "doctor", "store", "message", "observe"],
-  relay: ["options", "queue", "outbox", "doctor", "store", "message", "observe"],
+  inbox: ["orm", "queue", "outbox", "doctor", "store", "message", "observe"],
+  relay: ["queue", "outbox", "doctor", "store", "message", "observe"],
   webhooks: [
     "queue/wait-after",
     "store/queue/reserved-place",
@@ -44,11 +43,9 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
     "observe",
   ],
   brokers: ["webhooks", "relay", "inbox", "message", "observe"],
-  telemetry: ["relay", "inbox", "store", "message", "observe"],
-  operate: ["options", "brokers", "inbox", "outbox", "store", "message", "observe"],
+  operate: ["brokers", "inbox", "outbox", "store", "message", "observe"],
   console: [
     "consumer",
-    "options",
     "operate",
     "doctor",
     "webhooks/hosts/node-listener",
@@ -59,15 +56,13 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
     "message",
     "observe",
   ],
-  "local-postgres": [],
-  service: ["webhooks", "relay", "inbox", "queue", "message"],
   consumer: [
-    "service",
     "operate",
     "webhooks",
     "brokers",
     "relay",
     "inbox",
+    "queue",
     "outbox",
     "orm",
     "store",
@@ -76,8 +71,6 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   ],
   testing: [
     "consumer",
-    "options",
-    "local-postgres",
     "webhooks",
     "brokers",
     "relay",
@@ -88,14 +81,15 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
     "message",
     "observe/log",
   ],
-  nestjs: [
+  integrations: [
     "consumer",
-    "service",
     "webhooks/hosts/node-listener",
     "webhooks/answer/problem",
+    "relay",
     "inbox",
     "orm",
     "outbox",
+    "store",
     "message",
     "observe",
   ],
@@ -264,11 +258,11 @@ test("optional packages are imported where they are asked for, never when the li
   const optional = new Set(Object.keys(peerDependencies));
   assert.ok(optional.has("pg"));
   // Only who imports `transactional-inbox/nestjs` or `transactional-inbox/opentelemetry` loads these.
-  const integration = ["nestjs/consumer-module", "nestjs/consumer-service", "nestjs"].concat(
-    "opentelemetry",
-    "telemetry/opentelemetry",
-    "telemetry/traced",
-  );
+  const integration = [
+    "integrations/nestjs/consumer-module",
+    "integrations/nestjs/consumer-service",
+    "nestjs",
+  ].concat("opentelemetry", "integrations/telemetry/opentelemetry", "integrations/telemetry/traced");
   assert.deepEqual(
     imports.filter(({ from, to }) => integration.includes(nameOf(to)) && !integration.includes(nameOf(from))),
     [],

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { startServer } from "../../src/local-postgres/server.ts";
+import { startServer } from "../../src/testing/local-postgres/server.ts";
 import { openBooks } from "./books.ts";
 import { bundle } from "../../scripts/bundle.ts";
 import { makePayments } from "./payments.ts";

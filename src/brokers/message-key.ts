@@ -1,8 +1,8 @@
 import { isFault } from "../message/formats/format.ts";
 import { headerValue } from "../message/formats/header-value.ts";
 import { propertyText } from "../message/property.ts";
-import { refuseOption } from "../options/refuse-option.ts";
-import { anything, checkOptions, type Rule } from "../options/option-rules.ts";
+import { refuseOption } from "../util/options/refuse-option.ts";
+import { anything, checkOptions, type Rule } from "../util/options/option-rules.ts";
 
 /** Where a source finds the key of a message: in a named part of it, in a header, or through a function. */
 export type KeyOption<Part extends string, Raw> =

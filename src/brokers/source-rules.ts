@@ -1,6 +1,6 @@
 import { refuseInvisible } from "../message/check-name.ts";
 import type { SourceIdentity } from "../message/formats/formats.ts";
-import { aText, mustBe, required, type OptionRules, type Rule } from "../options/option-rules.ts";
+import { aText, mustBe, required, type OptionRules, type Rule } from "../util/options/option-rules.ts";
 
 /** The options that a route passes on to its source. */
 export interface RouteOptions extends SourceIdentity {

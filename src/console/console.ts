@@ -12,7 +12,7 @@ import {
   mustBe,
   required,
   type OptionRules,
-} from "../options/option-rules.ts";
+} from "../util/options/option-rules.ts";
 import { createLog, type Log, type Logger } from "../observe/log.ts";
 import { adminWith } from "../operate/admin.ts";
 import { createRedaction, type RedactionOptions } from "../operate/redact.ts";

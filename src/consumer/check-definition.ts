@@ -4,8 +4,8 @@ import { storedName } from "../inbox/routing/source-names.ts";
 import { toFormat } from "../message/formats/formats.ts";
 import { senderIn } from "../message/senders/sender.ts";
 import { showValue } from "../util/show-value.ts";
-import { checkOptions, checkValues } from "../options/option-rules.ts";
-import { refuseUnknownNames } from "../options/unknown-names.ts";
+import { checkOptions, checkValues } from "../util/options/option-rules.ts";
+import { refuseUnknownNames } from "../util/options/unknown-names.ts";
 import { readDeadLetters } from "./dead-letters.ts";
 import {
   consumerRules,

@@ -1,8 +1,8 @@
 import { invalidOption } from "../errors.ts";
 import type { DeclaredRoute } from "../inbox/routing/declared-route.ts";
-import { refuseOption } from "../options/refuse-option.ts";
+import { refuseOption } from "../util/options/refuse-option.ts";
 import { showValue } from "../util/show-value.ts";
-import { anyOf, anything, checkOptions, type Rule } from "../options/option-rules.ts";
+import { anyOf, anything, checkOptions, type Rule } from "../util/options/option-rules.ts";
 
 /**
  * Where a route reports the messages that it puts into quarantine. A letter has the message's payload, type, tenant and

@@ -14,7 +14,7 @@ import {
   mustBe,
   required,
   type OptionRules,
-} from "../options/option-rules.ts";
+} from "../util/options/option-rules.ts";
 import { aTolerance } from "../webhooks/webhook-rules.ts";
 import { routeWebhookRules } from "./definition-rules.ts";
 import type { SenderWebhook, Webhook } from "./route-definition.ts";

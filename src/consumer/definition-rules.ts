@@ -13,9 +13,9 @@ import {
   required,
   type OptionRules,
   type Rule,
-} from "../options/option-rules.ts";
+} from "../util/options/option-rules.ts";
 import { destinationRules } from "../relay/destination-rules.ts";
-import { aWebhookPath } from "../service/entrance.ts";
+import { aWebhookPath } from "./service/entrance.ts";
 import { shapeOf } from "../store/drivers/shapes.ts";
 import { webhookRules } from "../webhooks/webhook-rules.ts";
 import type { ConsumerDefinition } from "./definition.ts";

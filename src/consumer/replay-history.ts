@@ -1,7 +1,7 @@
 import { InboxError, invalidOption } from "../errors.ts";
 import { ignoresType } from "../inbox/handlers/ignoring.ts";
 import type { Message } from "../message/message.ts";
-import { refuseOption } from "../options/refuse-option.ts";
+import { refuseOption } from "../util/options/refuse-option.ts";
 import { senderIn } from "../message/senders/sender.ts";
 import { showValue } from "../util/show-value.ts";
 import { deletedFrom, findGaps } from "../operate/replay/history-gaps.ts";
@@ -16,7 +16,7 @@ import { historySource, type HistoryPart } from "../operate/replay/history-sourc
 import type { ReplayTarget } from "../operate/replay/policy.ts";
 import type { ReplaySource } from "../operate/replay/replay-source.ts";
 import { unknownType } from "../operate/show-history.ts";
-import { anything, checkOptions, mustBe } from "../options/option-rules.ts";
+import { anything, checkOptions, mustBe } from "../util/options/option-rules.ts";
 import { historySources, type HistoryFilter } from "../store/history/find-history.ts";
 import type { Home } from "../store/many-schemas/home.ts";
 import { lineageOf } from "../store/replay/find-decisions.ts";

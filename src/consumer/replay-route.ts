@@ -18,7 +18,7 @@ import {
   mustBe,
   required,
   type OptionRules,
-} from "../options/option-rules.ts";
+} from "../util/options/option-rules.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { readSources } from "../store/queue/read-bodies.ts";
 import { historyFor, type FromHistory, type RouteInSchema } from "./replay-history.ts";

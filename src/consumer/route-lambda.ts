@@ -5,7 +5,7 @@ import {
   type SqsLambdaOptions,
 } from "../brokers/sqs/lambda.ts";
 import { invalidOption } from "../errors.ts";
-import { aFlag, checkOptions } from "../options/option-rules.ts";
+import { aFlag, checkOptions } from "../util/options/option-rules.ts";
 import { openRouteOf, type Route } from "./route.ts";
 
 /** The options of `sqsLambda` for a route. The format and the tenant are the route's. */

@@ -14,14 +14,14 @@ import {
   checkOptions,
   type OptionRules,
   type Rule,
-} from "../options/option-rules.ts";
+} from "../util/options/option-rules.ts";
 import {
   maxDrainMs,
   startService,
   type ServedReceiver,
   type Service,
   type ServiceParts,
-} from "../service/service.ts";
+} from "./service/service.ts";
 import { homeStore } from "../store/many-schemas/schema-stores.ts";
 import { findLoss } from "../store/schema/check-schema.ts";
 import { ping } from "../store/ping.ts";

@@ -1,5 +1,5 @@
 import { hasCode } from "../errors.ts";
-import { aFunction, anything, aWholeNumber, checkOptions } from "../options/option-rules.ts";
+import { aFunction, anything, aWholeNumber, checkOptions } from "../util/options/option-rules.ts";
 import { launcher } from "../message/printed-command.ts";
 import { checkStore } from "../store/check-store.ts";
 import { checkDefinitions } from "../store/doctor/lost-definitions.ts";

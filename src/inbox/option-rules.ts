@@ -11,7 +11,7 @@ import {
   mustBe,
   type OptionRules,
   type Rule,
-} from "../options/option-rules.ts";
+} from "../util/options/option-rules.ts";
 import { retryRules } from "../queue/retry.ts";
 import type { OutboxSettings } from "./handlers/handler-outbox.ts";
 import type { InboxOptions } from "./options.ts";

@@ -1,7 +1,7 @@
 import { invalidOption } from "../errors.ts";
-import { aFlag, checkOptions, mustBe, required, type Rule } from "../options/option-rules.ts";
+import { aFlag, checkOptions, mustBe, required, type Rule } from "../util/options/option-rules.ts";
 import type { Message } from "../message/message.ts";
-import { refuseOption } from "../options/refuse-option.ts";
+import { refuseOption } from "../util/options/refuse-option.ts";
 
 /** How a consumer tells new messages from old ones. Made by `ids`, `versions`, `offsets` or `idempotent`. */
 export type Protection = IdsProtection | VersionsProtection | OffsetsProtection | IdempotentProtection;

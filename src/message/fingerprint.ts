@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { invalidOption } from "../errors.ts";
-import { anyOf, checkOptions, mustBe, required } from "../options/option-rules.ts";
+import { anyOf, checkOptions, mustBe, required } from "../util/options/option-rules.ts";
 import { canonicalHash } from "./former-json-hash/canonical-hash.ts";
 import { jsonMeaning } from "./json-meaning.ts";
 import { minimalPointers, pointerTree, type PointerTree } from "./json-pointer.ts";

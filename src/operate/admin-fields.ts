@@ -7,7 +7,7 @@ import {
   mustBe,
   type OptionRules,
   type Rule,
-} from "../options/option-rules.ts";
+} from "../util/options/option-rules.ts";
 import type { QuarantineFilter } from "../store/quarantine/quarantine-filter.ts";
 import type { WaitingFilter } from "../store/queue/list-waiting.ts";
 import type { QueueFilter } from "../store/queue/queue-name.ts";

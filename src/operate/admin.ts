@@ -25,7 +25,7 @@ import {
   checkOptions,
   mustBe,
   required,
-} from "../options/option-rules.ts";
+} from "../util/options/option-rules.ts";
 import { pageFields, quarantineFields, queueFields, waitingFields } from "./admin-fields.ts";
 import { cancelAndRecord } from "./cancel-effect.ts";
 import { cancelMatching } from "./cancel-matching.ts";

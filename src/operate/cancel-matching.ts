@@ -1,5 +1,5 @@
 import { InboxError, invalidOption } from "../errors.ts";
-import { checkOptions } from "../options/option-rules.ts";
+import { checkOptions } from "../util/options/option-rules.ts";
 import { transaction } from "../store/connection.ts";
 import { cancelFound, lockEffects, unpackUpTo, type FoundEffect } from "../store/effects/cancel-many.ts";
 import type { CancelAnswer } from "../store/effects/cancel.ts";

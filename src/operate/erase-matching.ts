@@ -1,7 +1,7 @@
 import { InboxError, invalidOption } from "../errors.ts";
 import { descentOf } from "../message/descent.ts";
 import { literalPattern } from "../message/text-search.ts";
-import { aFlag, checkOptions, type Rule } from "../options/option-rules.ts";
+import { aFlag, checkOptions, type Rule } from "../util/options/option-rules.ts";
 import { inHandOfCaller } from "../store/built-work.ts";
 import { transaction, type StoreCore } from "../store/connection.ts";
 import { historySources } from "../store/history/find-history.ts";

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { InboxError, invalidOption } from "../errors.ts";
-import { checkOptions } from "../options/option-rules.ts";
+import { checkOptions } from "../util/options/option-rules.ts";
 import { transaction } from "../store/connection.ts";
 import type { Unsearched } from "../store/history/search-history.ts";
 import { amendDecision, insertDecision, type Decider } from "../store/quarantine/decision.ts";

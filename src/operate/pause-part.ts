@@ -2,7 +2,7 @@ import { invalidOption } from "../errors.ts";
 import { descentOf } from "../message/descent.ts";
 import { turnAwayAdvice } from "../message/refusal-reason.ts";
 import { showList, showValue } from "../util/show-value.ts";
-import { aText, checkOptions } from "../options/option-rules.ts";
+import { aText, checkOptions } from "../util/options/option-rules.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { findSchemas } from "../store/many-schemas/find-schemas.ts";
 import { homeOf } from "../store/many-schemas/home.ts";

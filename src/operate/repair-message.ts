@@ -13,7 +13,7 @@ import { parsePointer } from "../message/json-pointer.ts";
 import type { Message } from "../message/message.ts";
 import { validateData } from "../message/schema.ts";
 import { showValue } from "../util/show-value.ts";
-import { aFlag, anything, aText, checkOptions, type OptionRules } from "../options/option-rules.ts";
+import { aFlag, anything, aText, checkOptions, type OptionRules } from "../util/options/option-rules.ts";
 import type { Body } from "../store/sealer.ts";
 import type { QuarantineEntry } from "../store/quarantine/find-entry.ts";
 import type { Repair } from "../store/quarantine/repair.ts";

@@ -7,7 +7,7 @@ import {
   checkOptions,
   required,
   type OptionRules,
-} from "../options/option-rules.ts";
+} from "../util/options/option-rules.ts";
 import { transaction, type Connection, type StoreCore } from "../store/connection.ts";
 import {
   destinationHistories,

@@ -1,5 +1,5 @@
 import { textSearch } from "../message/text-search.ts";
-import { aText, aWholeNumber, checkOptions, mustBe, type OptionRules } from "../options/option-rules.ts";
+import { aText, aWholeNumber, checkOptions, mustBe, type OptionRules } from "../util/options/option-rules.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { judgeBody, type Unsearched, type Verdict } from "../store/history/search-history.ts";
 import { openWaiting, type WaitingRow } from "../store/queue/list-waiting.ts";

@@ -1,7 +1,7 @@
 import { findByWireId } from "../store/explain/by-wire-id.ts";
 import { hasCode, invalidOption } from "../errors.ts";
 import { showList, showValue } from "../util/show-value.ts";
-import { aText, checkOptions, type OptionRules } from "../options/option-rules.ts";
+import { aText, checkOptions, type OptionRules } from "../util/options/option-rules.ts";
 import { effectHistorySources, historySourcesOf, type HistoryFilter } from "../store/history/find-history.ts";
 import type { HistoryEntry, HistoryRow, Unreadable } from "../store/history/history-row.ts";
 import { searchHistory, type HistoryPage, type SearchOptions } from "../store/history/search-history.ts";

@@ -5,7 +5,7 @@ import { isName } from "../message/check-name.ts";
 import { computeFingerprint } from "../message/fingerprint.ts";
 import { maxConsumerBytes } from "../message/limits.ts";
 import { showValue } from "../util/show-value.ts";
-import { refuseUnknownNames } from "../options/unknown-names.ts";
+import { refuseUnknownNames } from "../util/options/unknown-names.ts";
 import type { EffectAddress } from "../store/effects/cancel.ts";
 import type { AskedEffect, NewEffect } from "../store/effects/effect.ts";
 import { effectDigest, isDerivedEffectId } from "./effect-id.ts";

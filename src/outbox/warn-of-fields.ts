@@ -1,6 +1,6 @@
 import { property } from "../message/property.ts";
 import { showValue } from "../util/show-value.ts";
-import { nearestName } from "../options/unknown-names.ts";
+import { nearestName } from "../util/options/unknown-names.ts";
 
 const warnedOf = new Set<string>();
 const mostWarnings = 100;

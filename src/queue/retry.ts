@@ -1,5 +1,5 @@
 import { delayAfter, type Delays } from "../util/back-off.ts";
-import { aWholeNumber, type OptionRules } from "../options/option-rules.ts";
+import { aWholeNumber, type OptionRules } from "../util/options/option-rules.ts";
 
 /** When a failed message or effect is tried again. */
 export interface RetryOptions {

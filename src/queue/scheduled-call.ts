@@ -1,6 +1,6 @@
 import { InboxError } from "../errors.ts";
 import type { Log } from "../observe/log.ts";
-import { aWholeNumber, checkValues } from "../options/option-rules.ts";
+import { aWholeNumber, checkValues } from "../util/options/option-rules.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { longestTimerMs } from "../util/back-off.ts";
 import { within } from "../util/within.ts";

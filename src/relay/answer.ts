@@ -1,5 +1,5 @@
 import { ignore } from "../errors.ts";
-import { aWholeNumber } from "../options/option-rules.ts";
+import { aWholeNumber } from "../util/options/option-rules.ts";
 import { warnOfFields } from "../outbox/warn-of-fields.ts";
 
 // The same for every copy of this package in a process, so that their answers are recognized.

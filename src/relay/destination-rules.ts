@@ -1,4 +1,4 @@
-import { anObjectWith, anyOf, aWholeNumber, type OptionRules } from "../options/option-rules.ts";
+import { anObjectWith, anyOf, aWholeNumber, type OptionRules } from "../util/options/option-rules.ts";
 import { retryRules } from "../queue/retry.ts";
 import type { DeliveryOptions } from "./destination.ts";
 import { aRateLimit } from "./rate-limit.ts";

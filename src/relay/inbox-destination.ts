@@ -14,7 +14,7 @@ import type { DeliveryOptions, Destination } from "./destination.ts";
 import type { Effect } from "./effect.ts";
 import { tuned } from "../util/tuning.ts";
 import { destinationRules } from "./destination-rules.ts";
-import { anything, checkOptions, required, type OptionRules } from "../options/option-rules.ts";
+import { anything, checkOptions, required, type OptionRules } from "../util/options/option-rules.ts";
 
 export interface InboxDestinationOptions extends DeliveryOptions {
   /** The store of the receiving inbox: another schema, or another database. */

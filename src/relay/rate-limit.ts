@@ -1,5 +1,5 @@
 import { invalidOption } from "../errors.ts";
-import { aWholeNumber, checkOptions, type OptionRules, type Rule } from "../options/option-rules.ts";
+import { aWholeNumber, checkOptions, type OptionRules, type Rule } from "../util/options/option-rules.ts";
 
 /**
  * How many effects all relays together may send to a destination. Each attempt counts. Give `max`, `maxPerTenant` or

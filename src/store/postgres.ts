@@ -16,7 +16,7 @@ import { renewConnections } from "./many-schemas/renew-connections.ts";
 import { homeName, schemaStores, type SchemaOf, type SchemaStores } from "./many-schemas/schema-stores.ts";
 import { SilentSchemas } from "./many-schemas/silent-schemas.ts";
 import type { Store } from "./store.ts";
-import { aFlag, anything, aText, aWholeNumber, checkOptions } from "../options/option-rules.ts";
+import { aFlag, anything, aText, aWholeNumber, checkOptions } from "../util/options/option-rules.ts";
 import { tuned } from "../util/tuning.ts";
 import { findSilence } from "./many-schemas/find-silence.ts";
 

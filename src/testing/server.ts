@@ -3,7 +3,7 @@ import { mkdtempSync } from "node:fs";
 import type { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startServer } from "../local-postgres/server.ts";
+import { startServer } from "./local-postgres/server.ts";
 
 /** Stops the server and removes its data when the pipe from this process closes: also if the process is killed. */
 const guard = `

@@ -2,7 +2,7 @@ import { invalidOption } from "../errors.ts";
 import { schemes, type SchemeName } from "../message/senders/older-names.ts";
 import type { SenderDefinition } from "../message/senders/sender.ts";
 import { faultOfSharedSecret } from "../message/senders/signatures.ts";
-import { anything, anyOf, checkOptions, type OptionRules } from "../options/option-rules.ts";
+import { anything, anyOf, checkOptions, type OptionRules } from "../util/options/option-rules.ts";
 import { jsonText } from "../outbox/json-text.ts";
 
 /** A webhook as its sender would make it. */

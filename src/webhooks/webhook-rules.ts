@@ -13,7 +13,7 @@ import {
   required,
   type OptionRules,
   type Rule,
-} from "../options/option-rules.ts";
+} from "../util/options/option-rules.ts";
 import type { As4Answers, WebhookOptions } from "./http-options.ts";
 import type { SchemeOptions } from "./verify/verify.ts";
 

@@ -17,7 +17,7 @@ import {
   type Route,
   type RouteDefinition,
 } from "../../src/index.ts";
-import { injected } from "../../src/nestjs/injected.ts";
+import { injected } from "../../src/integrations/nestjs/injected.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { testPool } from "../support/postgres.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import pg from "pg";
 import { defineConsumer, sent, type Consumer } from "../../src/index.ts";
-import { ConsumerService } from "../../src/nestjs/consumer-service.ts";
+import { ConsumerService } from "../../src/integrations/nestjs/consumer-service.ts";
 import { createTestKit } from "../../src/testing.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { testUrl } from "../support/postgres.ts";

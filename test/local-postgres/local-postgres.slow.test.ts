@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
 import pg from "pg";
-import { joinLocalPostgres, type LocalPostgres } from "../../src/local-postgres/local-postgres.ts";
-import { startServer } from "../../src/local-postgres/server.ts";
+import { joinLocalPostgres, type LocalPostgres } from "../../src/testing/local-postgres/local-postgres.ts";
+import { startServer } from "../../src/testing/local-postgres/server.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 
 function newDirectory(t: Scope): string {

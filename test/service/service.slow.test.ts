@@ -15,8 +15,8 @@ import {
   type Stuck,
 } from "../../src/index.ts";
 import { createRelay } from "../../src/relay/create-relay.ts";
-import { Entrance } from "../../src/service/entrance.ts";
-import { serviceHealth } from "../../src/service/service-health.ts";
+import { Entrance } from "../../src/consumer/service/entrance.ts";
+import { serviceHealth } from "../../src/consumer/service/service-health.ts";
 import { runOf } from "../inbox/memory-run.ts";
 import { message, testInbox, type TestInbox } from "../inbox/support.ts";
 import { inTransaction } from "../outbox/support.ts";

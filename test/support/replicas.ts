@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import pg from "pg";
-import { account, startServer, type StartedServer } from "../../src/local-postgres/server.ts";
+import { account, startServer, type StartedServer } from "../../src/testing/local-postgres/server.ts";
 import { startFaultProxy } from "../../src/testing/fault-proxy.ts";
 import { killWithUs } from "./kill-with-us.ts";
 import { copyData } from "./server.ts";

@@ -3,8 +3,8 @@ import { chownSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writ
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
-import { postgresHome } from "../../src/local-postgres/programs.ts";
-import { account, startServer, type ServerOptions } from "../../src/local-postgres/server.ts";
+import { postgresHome } from "../../src/testing/local-postgres/programs.ts";
+import { account, startServer, type ServerOptions } from "../../src/testing/local-postgres/server.ts";
 import { onTestEnd, type Scope } from "./cleanup.ts";
 import { killWithUs } from "./kill-with-us.ts";
 

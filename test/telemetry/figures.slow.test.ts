@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import { createAdmin, quarantine, sql, type Store } from "../../src/index.ts";
-import { Meter } from "../../src/telemetry/meter.ts";
+import { Meter } from "../../src/integrations/telemetry/meter.ts";
 import { message, recordEffect, testInbox } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inboxConsole } from "../../src/console.ts";
-import { ConsumerService } from "../../src/nestjs/consumer-service.ts";
+import { ConsumerService } from "../../src/integrations/nestjs/consumer-service.ts";
 import { InboxInstrumentation } from "../../src/opentelemetry.ts";
 import { prometheus } from "../../src/prometheus.ts";
 import { certification, createTestKit } from "../../src/testing.ts";

@@ -18,7 +18,7 @@ import {
   aWholeNumber,
   checkOptions,
   required,
-} from "../../options/option-rules.ts";
+} from "../../util/options/option-rules.ts";
 import { routeRules } from "../source-rules.ts";
 
 export interface DocumentsOptions {

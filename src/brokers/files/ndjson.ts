@@ -8,7 +8,7 @@ import { openFile, refuseForeign, streamInput } from "./input.ts";
 import { NdjsonSession, type NdjsonLimits } from "./ndjson-session.ts";
 import { createLineReader } from "./read-line.ts";
 import { tuned } from "../../util/tuning.ts";
-import { aFunction, anything, aWholeNumber, checkOptions } from "../../options/option-rules.ts";
+import { aFunction, anything, aWholeNumber, checkOptions } from "../../util/options/option-rules.ts";
 import { routeRules } from "../source-rules.ts";
 
 export interface NdjsonOptions {

@@ -25,7 +25,7 @@ import {
   aText,
   checkOptions,
   type OptionRules,
-} from "../../options/option-rules.ts";
+} from "../../util/options/option-rules.ts";
 
 /**
  * A failed attempt is `ambiguous`, except after 307, 308, 401, 403, 407, 408, 421, 423, 425, 429, and 503 with

@@ -2,7 +2,7 @@ import { invalidOption } from "../../errors.ts";
 import { again, gone, isAnswer, isRefused, slowly, type Answer } from "../../relay/answer.ts";
 import type { Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
-import { aFunction, checkOptions, required } from "../../options/option-rules.ts";
+import { aFunction, checkOptions, required } from "../../util/options/option-rules.ts";
 import { httpRules, sendOverHttp, type HttpDestinationOptions, type Preset } from "./destination.ts";
 import { readStatus, retryAfterMs } from "./read-status.ts";
 import type { HttpAnswer } from "./send-request.ts";

@@ -1,6 +1,6 @@
 import { ignore } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
-import { refuseOption } from "../../options/refuse-option.ts";
+import { refuseOption } from "../../util/options/refuse-option.ts";
 import {
   call,
   type Callback,

@@ -1,4 +1,4 @@
-import { refuseOption } from "../../options/refuse-option.ts";
+import { refuseOption } from "../../util/options/refuse-option.ts";
 import { ConfluentSession } from "./confluent-session.ts";
 import type { ConfluentConfig, ConfluentModule } from "./confluent-shapes.ts";
 import type { KafkaClient } from "./kafka-client.ts";

@@ -10,7 +10,14 @@ import { isTopic } from "./kafka-options.ts";
 import type { KafkaProducer, OutgoingRecord, SendFailure } from "./kafka-producer.ts";
 import { sendInOrder, type Outgoing } from "./send-in-order.ts";
 import { destinationRules } from "../../relay/destination-rules.ts";
-import { aFlag, aFunction, anything, checkOptions, mustBe, required } from "../../options/option-rules.ts";
+import {
+  aFlag,
+  aFunction,
+  anything,
+  checkOptions,
+  mustBe,
+  required,
+} from "../../util/options/option-rules.ts";
 
 export interface KafkaDestinationOptions extends SourceOption, PlainOption, DeliveryOptions {
   /** `confluentProducer(...)` or `kafkajsProducer(...)`. Use one for each destination. */

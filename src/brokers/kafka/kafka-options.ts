@@ -2,8 +2,8 @@ import { receiveMessage } from "../../message/create-message.ts";
 import type { Format } from "../../message/formats/format.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
 import { isRejected } from "../../message/message.ts";
-import { refuseOption } from "../../options/refuse-option.ts";
-import { anything, aWholeNumber, checkOptions, mustBe, required } from "../../options/option-rules.ts";
+import { refuseOption } from "../../util/options/refuse-option.ts";
+import { anything, aWholeNumber, checkOptions, mustBe, required } from "../../util/options/option-rules.ts";
 import { aTenant } from "../source-rules.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 

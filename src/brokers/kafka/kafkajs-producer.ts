@@ -1,6 +1,6 @@
 import type { ISocketFactory, Kafka as KafkaClass, Producer } from "kafkajs";
 import { ignore } from "../../errors.ts";
-import { refuseOption } from "../../options/refuse-option.ts";
+import { refuseOption } from "../../util/options/refuse-option.ts";
 import { checkConfig } from "./kafka-options.ts";
 import type { KafkajsKafka } from "./kafkajs-shapes.ts";
 import { createKafkajsSockets } from "./kafkajs-sockets.ts";

@@ -1,6 +1,6 @@
 import type { Admin, ISocketFactory, Kafka as KafkaClass } from "kafkajs";
 import { ignore, invalidOption } from "../../errors.ts";
-import { refuseOption } from "../../options/refuse-option.ts";
+import { refuseOption } from "../../util/options/refuse-option.ts";
 import { answerWithin, within } from "../../util/within.ts";
 import {
   checkTopics,
@@ -21,7 +21,7 @@ import { createKafkajsSockets } from "./kafkajs-sockets.ts";
 import { askGroupOffsets, createKafkajsWatermarks } from "./kafkajs-watermarks.ts";
 import { topicConfigOf } from "./kept.ts";
 import { errorToLog } from "../../message/error-text.ts";
-import { aFlag, anything, checkOptions } from "../../options/option-rules.ts";
+import { aFlag, anything, checkOptions } from "../../util/options/option-rules.ts";
 import { isLoading, isPassing } from "./kafkajs-errors.ts";
 
 /** The configuration for `new Kafka(...)`: `brokers`, `clientId`, `ssl`, `sasl`, … */

@@ -11,7 +11,7 @@ import { aNatsName } from "./nats-options.ts";
 import { ownConnection } from "./own-connection.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationRules } from "../../relay/destination-rules.ts";
-import { aFlag, anything, checkOptions, mustBe, required } from "../../options/option-rules.ts";
+import { aFlag, anything, checkOptions, mustBe, required } from "../../util/options/option-rules.ts";
 
 export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeaders>
   extends PlainOption, DeliveryOptions {

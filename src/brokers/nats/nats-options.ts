@@ -2,7 +2,7 @@ import { invalidOption } from "../../errors.ts";
 import type { Format } from "../../message/formats/format.ts";
 import { toFormat } from "../../message/formats/formats.ts";
 import { aKeyOption, type KeyOption } from "../message-key.ts";
-import { anything, checkOptions, mustBe, required, type Rule } from "../../options/option-rules.ts";
+import { anything, checkOptions, mustBe, required, type Rule } from "../../util/options/option-rules.ts";
 import { routeRules, type RouteOptions } from "../source-rules.ts";
 import type { NatsJetStream, NatsMessage } from "./jetstream.ts";
 

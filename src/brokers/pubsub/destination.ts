@@ -6,7 +6,7 @@ import type { Effect } from "../../relay/effect.ts";
 import { fitTrace } from "../../relay/fit-trace.ts";
 import { groupBy } from "../../util/group-by.ts";
 import { inParallel } from "../../util/in-parallel.ts";
-import { aFlag, anything, checkOptions } from "../../options/option-rules.ts";
+import { aFlag, anything, checkOptions } from "../../util/options/option-rules.ts";
 import { connectPublisher, disconnect, type Publisher } from "./connect.ts";
 import { checkResource, type PubsubClient } from "./pubsub-client.ts";
 import { failureText, hasStatus, isWrongSetup } from "./grpc-status.ts";

@@ -1,6 +1,6 @@
 // Public types must not name those of Google's package. Most users have not installed it.
 import { invalidOption } from "../../errors.ts";
-import { refuseOption } from "../../options/refuse-option.ts";
+import { refuseOption } from "../../util/options/refuse-option.ts";
 
 /** What the inbox uses of `new PubSub()` of `@google-cloud/pubsub`. */
 export interface PubsubClient {

@@ -13,7 +13,7 @@ import { mapReceived } from "../../message/formats/undecoded.ts";
 import { propertyText } from "../../message/property.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
 import { inGroup } from "../in-group.ts";
-import { checkOptions, mustBe, required } from "../../options/option-rules.ts";
+import { checkOptions, mustBe, required } from "../../util/options/option-rules.ts";
 
 /** A message of Pub/Sub, pulled or pushed. */
 export interface PubsubMessage {

@@ -1,6 +1,6 @@
 import { invalidOption } from "../../errors.ts";
 import type { Verify } from "../../webhooks/verify/verify.ts";
-import { anything, checkOptions, mustBe, required } from "../../options/option-rules.ts";
+import { anything, checkOptions, mustBe, required } from "../../util/options/option-rules.ts";
 
 /** What the receiver uses of `new OAuth2Client()` of `google-auth-library`. */
 export interface OAuth2ClientLike {

@@ -1,7 +1,7 @@
 import { InboxError } from "../../errors.ts";
 import type { Intake, Source } from "../../inbox/source.ts";
 import { createItemReader } from "../../message/formats/read-items.ts";
-import { anything, checkOptions } from "../../options/option-rules.ts";
+import { anything, checkOptions } from "../../util/options/option-rules.ts";
 import { routeRules, type RouteOptions } from "../source-rules.ts";
 import { connectSubscriber, disconnect } from "./connect.ts";
 import { checkResource, type PubsubClient } from "./pubsub-client.ts";

@@ -1,6 +1,6 @@
 import { codeOf, ignore } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
-import { refuseOption } from "../../options/refuse-option.ts";
+import { refuseOption } from "../../util/options/refuse-option.ts";
 import { answerWithin } from "../../util/within.ts";
 import type { AmqplibChannel, AmqplibClosable, AmqplibConnection, RabbitmqClient } from "./amqplib.ts";
 

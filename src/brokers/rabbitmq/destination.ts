@@ -12,7 +12,7 @@ import { wireProperties, type RabbitmqProperties } from "./properties.ts";
 import { Publisher } from "./publisher.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationRules } from "../../relay/destination-rules.ts";
-import { aFlag, anything, checkOptions, mustBe } from "../../options/option-rules.ts";
+import { aFlag, anything, checkOptions, mustBe } from "../../util/options/option-rules.ts";
 
 type Target = string | ((effect: Effect) => string);
 

@@ -1,6 +1,6 @@
 import { InboxError, invalidOption } from "../../errors.ts";
 import { property, propertyText } from "../../message/property.ts";
-import { anObjectWith, anything, aText, required, type Rule } from "../../options/option-rules.ts";
+import { anObjectWith, anything, aText, required, type Rule } from "../../util/options/option-rules.ts";
 
 /** Where RabbitMQ's management plugin listens. */
 export interface Management {

@@ -1,6 +1,6 @@
 import { ignore, invalidOption } from "../../errors.ts";
 import { isLongerThan } from "../../message/text-rules.ts";
-import { aWholeNumber, checkOptions, type OptionRules, type Rule } from "../../options/option-rules.ts";
+import { aWholeNumber, checkOptions, type OptionRules, type Rule } from "../../util/options/option-rules.ts";
 
 /** The AMQP properties that you can set. A string has at most 255 bytes. */
 export interface RabbitmqProperties {

@@ -18,7 +18,7 @@ import {
   mustBe,
   required,
   type OptionRules,
-} from "../../options/option-rules.ts";
+} from "../../util/options/option-rules.ts";
 import { routeRules, type RouteOptions } from "../source-rules.ts";
 
 /** The options of `rabbitmq`. */

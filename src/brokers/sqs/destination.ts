@@ -11,7 +11,7 @@ import { sqsEntry, type SizedEntry } from "./sqs-entry.ts";
 import { checkQueue } from "./sqs-options.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationRules } from "../../relay/destination-rules.ts";
-import { aFlag, anything, checkOptions } from "../../options/option-rules.ts";
+import { aFlag, anything, checkOptions } from "../../util/options/option-rules.ts";
 
 export interface SqsDestinationOptions extends PlainOption, DeliveryOptions {
   /** An `SQSClient` of `@aws-sdk/client-sqs`. You close it yourself. */

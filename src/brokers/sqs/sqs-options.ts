@@ -1,7 +1,7 @@
 import type { Format } from "../../message/formats/format.ts";
 import { toFormat } from "../../message/formats/formats.ts";
-import { refuseOption } from "../../options/refuse-option.ts";
-import { anything, checkOptions } from "../../options/option-rules.ts";
+import { refuseOption } from "../../util/options/refuse-option.ts";
+import { anything, checkOptions } from "../../util/options/option-rules.ts";
 import { routeRules, type RouteOptions } from "../source-rules.ts";
 import { isFifoName } from "./raw-message.ts";
 import type { SqsClient } from "./sqs-api.ts";

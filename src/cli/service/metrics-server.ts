@@ -1,6 +1,6 @@
 import { Option } from "commander";
 import type { Store } from "../../store/store.ts";
-import { prometheus } from "../../telemetry/prometheus.ts";
+import { prometheus } from "../../integrations/telemetry/prometheus.ts";
 import { httpAddress, serve, type HttpAddress, type HttpServer } from "./health-server.ts";
 import { loggerFor, type Io } from "../io.ts";
 

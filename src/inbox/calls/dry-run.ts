@@ -1,4 +1,4 @@
-import { aFlag, checkOptions } from "../../options/option-rules.ts";
+import { aFlag, checkOptions } from "../../util/options/option-rules.ts";
 import { codeOf, InboxError } from "../../errors.ts";
 import { errorToStore, withoutSecrets } from "../../message/error-text.ts";
 import { isRejected } from "../../message/message.ts";

@@ -1,9 +1,9 @@
-import { aFunction, anything, checkOptions, mustBe, type Rule } from "../../options/option-rules.ts";
+import { aFunction, anything, checkOptions, mustBe, type Rule } from "../../util/options/option-rules.ts";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { invalidOption } from "../../errors.ts";
 import { addNotes, asArrived, notesOf, shownAs, withData } from "../../message/create-message.ts";
 import type { Message } from "../../message/message.ts";
-import { refuseOption } from "../../options/refuse-option.ts";
+import { refuseOption } from "../../util/options/refuse-option.ts";
 import { validateData, type Validation } from "../../message/schema.ts";
 import { showValue } from "../../util/show-value.ts";
 import { quarantine, type HandlerContext } from "../handler.ts";

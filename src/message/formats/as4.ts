@@ -3,7 +3,7 @@ import { gunzip, gunzipSync, type ZlibOptions } from "node:zlib";
 import { percentDecoded } from "../../util/percent-decoded.ts";
 import type { Fault } from "../check-message.ts";
 import { storeText, type FormatNotes } from "../create-message.ts";
-import { checkOptions, mustBe } from "../../options/option-rules.ts";
+import { checkOptions, mustBe } from "../../util/options/option-rules.ts";
 import { readEnvelope, type PartInfo, type TypedName, type UserMessage } from "./as4-envelope.ts";
 import { fault, ignored, malformed, refused } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";

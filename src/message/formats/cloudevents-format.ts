@@ -3,7 +3,7 @@ import { readJson } from "../json-document.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";
 import { propertyText } from "../property.ts";
 import { decodeUtf8 } from "../utf8.ts";
-import { checkOptions } from "../../options/option-rules.ts";
+import { checkOptions } from "../../util/options/option-rules.ts";
 import { readCloudEvent } from "./cloudevents.ts";
 import { readBinaryCloudEvent } from "./cloudevents-binary.ts";
 import { fault, ignored, malformed, refused, tooManyMessages } from "./format.ts";

@@ -11,7 +11,7 @@ import { joinName, joinNameWithin } from "./join-name.ts";
 import { isHeartbeat, unwrapSchema } from "./debezium-schema.ts";
 import { noted } from "./notes.ts";
 import { withFormerIdentity } from "../former-identity.ts";
-import { checkOptions } from "../../options/option-rules.ts";
+import { checkOptions } from "../../util/options/option-rules.ts";
 import { partRules, withParts, type PartOptions } from "./parts.ts";
 
 /** The fields of `source` that hold the change's position in the database's log. */

@@ -5,7 +5,7 @@ import { headerTexts, headerValue, keyText, optionalHeader, type IdRule } from "
 import { headerNames, noId } from "./no-id.ts";
 import { showValue } from "../../util/show-value.ts";
 import { decodeUtf8 } from "../utf8.ts";
-import { anyOf, aText, checkOptions } from "../../options/option-rules.ts";
+import { anyOf, aText, checkOptions } from "../../util/options/option-rules.ts";
 import { isHeartbeat, unwrapSchema } from "./debezium-schema.ts";
 import { withParts, type PartOptions } from "./parts.ts";
 

@@ -1,5 +1,5 @@
 import { PermanentError } from "../../errors.ts";
-import { refuseOption } from "../../options/refuse-option.ts";
+import { refuseOption } from "../../util/options/refuse-option.ts";
 import { guardDecoder } from "./call-decoder.ts";
 import type { Format, RawDelivery } from "./format.ts";
 import { toFormat, type FormatChoice } from "./formats.ts";

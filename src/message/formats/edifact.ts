@@ -6,7 +6,7 @@ import { joinName } from "./join-name.ts";
 import { inOneLine, isWrapped, layoutNotes } from "./edi-lines.ts";
 import { noted } from "./notes.ts";
 import { withFormerIdentity } from "../former-identity.ts";
-import { anyOf, anything, checkOptions } from "../../options/option-rules.ts";
+import { anyOf, anything, checkOptions } from "../../util/options/option-rules.ts";
 import { partRules, withParts, type PartOptions } from "./parts.ts";
 
 /** How long a partner's control references are unique: forever, or within the year, month or day of the UNB. */

@@ -1,5 +1,5 @@
 import { readJson } from "../json-document.ts";
-import { checkOptions } from "../../options/option-rules.ts";
+import { checkOptions } from "../../util/options/option-rules.ts";
 import { isFault, malformed, refused, type Format, type Why } from "./format.ts";
 import { joinName } from "./join-name.ts";
 import { eventId } from "./json-field.ts";

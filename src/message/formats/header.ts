@@ -1,4 +1,4 @@
-import { anyOf, anything, checkOptions, mustBe, required } from "../../options/option-rules.ts";
+import { anyOf, anything, checkOptions, mustBe, required } from "../../util/options/option-rules.ts";
 import { isFault, readAs, refused, type Format, type Why } from "./format.ts";
 import { headerTexts, type IdRule } from "./header-value.ts";
 import { idHeader as findId } from "./no-id.ts";

@@ -3,7 +3,7 @@ import type { Fault } from "../check-message.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { parsePointer } from "../json-pointer.ts";
 import { showValue } from "../../util/show-value.ts";
-import { anything, checkOptions } from "../../options/option-rules.ts";
+import { anything, checkOptions } from "../../util/options/option-rules.ts";
 import { isFault, malformed, readAs, refused, type Format, type Why } from "./format.ts";
 import { keyText } from "./header-value.ts";
 import { idField, jsonField } from "./json-field.ts";

@@ -3,7 +3,7 @@ import { addNotes, changeMessage } from "../create-message.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { isRejected, type Message, type Received, type RejectedMessage } from "../message.ts";
 import { property } from "../property.ts";
-import { refuseOption } from "../../options/refuse-option.ts";
+import { refuseOption } from "../../util/options/refuse-option.ts";
 import { timeRule } from "../read-time.ts";
 import { rejectMessage } from "../reject-message.ts";
 import { fault, isFault, type Format, type RawDelivery, type ReadItem, type Why } from "./format.ts";
@@ -13,7 +13,7 @@ import { noTimeWarning, withTime } from "./timed.ts";
 import { mapReceived } from "./undecoded.ts";
 import { carryingFingerprint } from "./notes.ts";
 import { invalidOption } from "../../errors.ts";
-import { anObjectWith, anyOf, anything, type OptionRules } from "../../options/option-rules.ts";
+import { anObjectWith, anyOf, anything, type OptionRules } from "../../util/options/option-rules.ts";
 import { keepingBrokerHeaders } from "./broker-headers.ts";
 
 /** Where any format finds the type, key, tenant and time. A path is a JSON pointer (RFC 6901) into the payload. */

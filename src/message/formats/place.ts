@@ -1,7 +1,7 @@
 import type { Fault } from "../check-message.ts";
 import type { JsonDocument } from "../json-document.ts";
 import { parsePointer } from "../json-pointer.ts";
-import { refuseOption } from "../../options/refuse-option.ts";
+import { refuseOption } from "../../util/options/refuse-option.ts";
 import { showValue } from "../../util/show-value.ts";
 import { isFault, type RawDelivery } from "./format.ts";
 import { headerValue } from "./header-value.ts";

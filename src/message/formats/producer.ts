@@ -2,7 +2,7 @@ import { invalidOption } from "../../errors.ts";
 import { checkIdentity } from "../check-message.ts";
 import { printable, showValue } from "../../util/show-value.ts";
 import { refuseInvisible } from "../check-name.ts";
-import { anything, checkOptions, type OptionRules } from "../../options/option-rules.ts";
+import { anything, checkOptions, type OptionRules } from "../../util/options/option-rules.ts";
 import { partRules, type PartOptions } from "./parts.ts";
 
 /** For formats whose messages do not name their producer. */

@@ -6,7 +6,7 @@ import { partitionKey } from "./partition-key.ts";
 import { producerReader, producerRules, type NamedProducer } from "./producer.ts";
 import { property, propertyText } from "../property.ts";
 import { unixTime } from "../read-time.ts";
-import { checkOptions } from "../../options/option-rules.ts";
+import { checkOptions } from "../../util/options/option-rules.ts";
 import { withParts, type PartOptions } from "./parts.ts";
 
 const why: Why = {

@@ -2,7 +2,7 @@ import { percentDecoded } from "../../util/percent-decoded.ts";
 import { withFormerIdentity } from "../former-identity.ts";
 import { readJson } from "../json-document.ts";
 import { maxIdBytes, maxMessagesPerDelivery } from "../limits.ts";
-import { checkOptions } from "../../options/option-rules.ts";
+import { checkOptions } from "../../util/options/option-rules.ts";
 import { ignored, malformed, partsOf, refused, tooManyMessages } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { joinName, joinNameWithin } from "./join-name.ts";

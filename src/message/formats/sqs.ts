@@ -14,7 +14,7 @@ import { snsHeaders, snsNotification } from "./sns-envelope.ts";
 import { sqsGroup } from "./sqs-fields.ts";
 import { withParts, type PartOptions } from "./parts.ts";
 import { propertyText } from "../property.ts";
-import { anything, checkOptions } from "../../options/option-rules.ts";
+import { anything, checkOptions } from "../../util/options/option-rules.ts";
 
 export interface SqsOptions extends NamedProducer, PartOptions {
   /**

@@ -1,4 +1,4 @@
-import { anyOf, checkOptions } from "../../options/option-rules.ts";
+import { anyOf, checkOptions } from "../../util/options/option-rules.ts";
 import {
   fixedSegment,
   segmentElements,

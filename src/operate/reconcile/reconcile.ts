@@ -12,7 +12,7 @@ import {
   aWholeNumber,
   checkOptions,
   mustBe,
-} from "../../options/option-rules.ts";
+} from "../../util/options/option-rules.ts";
 import { timeFields } from "../admin-fields.ts";
 import type { Difference, DifferenceKind } from "./difference.ts";
 import { findDifferences } from "./find-differences.ts";

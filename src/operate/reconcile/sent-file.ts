@@ -6,7 +6,7 @@ import {
   aText,
   checkOptions,
   type OptionRules,
-} from "../../options/option-rules.ts";
+} from "../../util/options/option-rules.ts";
 import { fingerprintMode, type FingerprintOptions } from "../../message/fingerprint.ts";
 import { recordsIn, type OpenFile } from "./file-records.ts";
 import { listFields, recordMessage, type SentColumns } from "./list-record.ts";

@@ -8,7 +8,7 @@ import { readCursor } from "../../store/read-cursor.ts";
 import type { Store } from "../../store/store.ts";
 import { refused, sentMessage, type SentFields } from "./sent-fields.ts";
 import type { SentDefaults, SentMessage, SentReading, SentSource, TimeRange } from "./sent.ts";
-import { anything, aText, checkOptions, required } from "../../options/option-rules.ts";
+import { anything, aText, checkOptions, required } from "../../util/options/option-rules.ts";
 import { ignoredDigestSql, ignoredVersion } from "../../store/ledger/ignored.ts";
 
 export interface SentQueryOptions extends SentDefaults {

@@ -1,8 +1,8 @@
 import { InboxError } from "../../errors.ts";
-import { anyOf, anything, aWholeNumber, checkOptions, mustBe } from "../../options/option-rules.ts";
+import { anyOf, anything, aWholeNumber, checkOptions, mustBe } from "../../util/options/option-rules.ts";
 import { checkConsumer, checkName } from "../../message/check-name.ts";
 import { maxConsumerBytes } from "../../message/limits.ts";
-import { refuseOption } from "../../options/refuse-option.ts";
+import { refuseOption } from "../../util/options/refuse-option.ts";
 import { showValue } from "../../util/show-value.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { anything, aText, aWholeNumber, checkOptions, required } from "../../options/option-rules.ts";
+import { anything, aText, aWholeNumber, checkOptions, required } from "../../util/options/option-rules.ts";
 import { InboxError, invalidOption } from "../../errors.ts";
 import { checkConsumer } from "../../message/check-name.ts";
 import { showValue } from "../../util/show-value.ts";

@@ -11,7 +11,7 @@ import {
   required,
   type OptionRules,
   type Rule,
-} from "../../options/option-rules.ts";
+} from "../../util/options/option-rules.ts";
 
 export interface RetentionFacts {
   /** Everything that the consumer reads from. */

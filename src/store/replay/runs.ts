@@ -2,7 +2,7 @@ import { onlyValue, query, type StoreCore } from "../connection.ts";
 import type { Decider } from "../quarantine/decision.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { safeText } from "../safe-text.ts";
-import { aText, aWholeNumber, checkOptions } from "../../options/option-rules.ts";
+import { aText, aWholeNumber, checkOptions } from "../../util/options/option-rules.ts";
 
 /** One run of a replay, as it is recorded. Times are the database's. */
 export interface ReplayRow extends Decider {

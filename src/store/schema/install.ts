@@ -11,7 +11,7 @@ import { thisRelease, type Release } from "./release.ts";
 import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema, schemaFlag } from "./schema-name.ts";
 import { migrationScript, type ScriptOptions } from "./script.ts";
-import { aFunction, anything, aText, aWholeNumber, checkOptions } from "../../options/option-rules.ts";
+import { aFunction, anything, aText, aWholeNumber, checkOptions } from "../../util/options/option-rules.ts";
 
 /** Where to install, and for whom. */
 export interface MigrateOptions {

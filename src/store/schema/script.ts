@@ -1,4 +1,4 @@
-import { aFlag, anything, aText, checkOptions } from "../../options/option-rules.ts";
+import { aFlag, anything, aText, checkOptions } from "../../util/options/option-rules.ts";
 import { keepPlacement, stepStatements } from "./citus.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
 import { absentTables, lossText, mostNamed, onceInstalled } from "./lost-tables.ts";

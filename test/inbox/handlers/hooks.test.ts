@@ -12,7 +12,7 @@ import {
   type MessageHandler,
 } from "../../../src/index.ts";
 import { batch } from "../../support/route.ts";
-import { traced } from "../../../src/telemetry/traced.ts";
+import { traced } from "../../../src/integrations/telemetry/traced.ts";
 import { faultProxy } from "../../support/fault-proxy.ts";
 import { testPool } from "../../support/postgres.ts";
 import { message, recordEffect, testInbox } from "../support.ts";

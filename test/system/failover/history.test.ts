@@ -7,7 +7,7 @@ import test from "node:test";
 import { promisify } from "node:util";
 import pg from "pg";
 import { migrate } from "../../../src/index.ts";
-import { account, startServer } from "../../../src/local-postgres/server.ts";
+import { account, startServer } from "../../../src/testing/local-postgres/server.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { copyData } from "../../support/server.ts";
 

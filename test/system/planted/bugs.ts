@@ -185,7 +185,7 @@ export const bugs: readonly Bug[] = [
   {
     name: "next-due-too-late",
     harm: "runDue reports the later of two due times, so a schedule that follows it leaves a retry waiting behind a delay of days.",
-    file: "src/service/run-due.ts",
+    file: "src/consumer/service/run-due.ts",
     right: "Math.min(...times)",
     wrong: "Math.max(...times)",
   },

@@ -1,10 +1,10 @@
-import type { HttpReceiver } from "../webhooks/receiver.ts";
-import { ignore } from "../errors.ts";
-import type { Run } from "../inbox/run/run.ts";
-import { startOf } from "../inbox/run/started.ts";
-import type { Work } from "../inbox/run/work.ts";
-import type { Relay } from "../relay/create-relay.ts";
-import { within } from "../util/within.ts";
+import type { HttpReceiver } from "../../webhooks/receiver.ts";
+import { ignore } from "../../errors.ts";
+import type { Run } from "../../inbox/run/run.ts";
+import { startOf } from "../../inbox/run/started.ts";
+import type { Work } from "../../inbox/run/work.ts";
+import type { Relay } from "../../relay/create-relay.ts";
+import { within } from "../../util/within.ts";
 import { Entrance } from "./entrance.ts";
 import { serviceHealth, type ServiceHealth } from "./service-health.ts";
 

@@ -2,7 +2,7 @@ import { lstatSync, readFileSync, symlinkSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { InboxError } from "../errors.ts";
+import { InboxError } from "../../errors.ts";
 
 /** The directory of a PostgreSQL installation: `bin/initdb` and `bin/postgres` are in it. */
 export type PostgresHome = string;

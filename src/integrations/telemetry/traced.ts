@@ -8,12 +8,12 @@ import {
   type Context,
   type SpanOptions,
 } from "@opentelemetry/api";
-import type { BatchHandler, Handler, HandlerContext, MessageHandler } from "../inbox/handler.ts";
-import type { Message } from "../message/message.ts";
-import { systemOf } from "../observe/messaging-system.ts";
-import { reasonOf } from "../observe/reason.ts";
-import type { PlainOption } from "../relay/cloud-event.ts";
-import type { Destination } from "../relay/destination.ts";
+import type { BatchHandler, Handler, HandlerContext, MessageHandler } from "../../inbox/handler.ts";
+import type { Message } from "../../message/message.ts";
+import { systemOf } from "../../observe/messaging-system.ts";
+import { reasonOf } from "../../observe/reason.ts";
+import type { PlainOption } from "../../relay/cloud-event.ts";
+import type { Destination } from "../../relay/destination.ts";
 
 type Headers = Readonly<Record<string, string>>;
 

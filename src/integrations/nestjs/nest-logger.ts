@@ -1,5 +1,5 @@
 import { Logger as NestLogger } from "@nestjs/common";
-import type { Logger } from "../observe/log.ts";
+import type { Logger } from "../../observe/log.ts";
 
 /** Logs through Nest. Without `debug` lines, because there is one for each message. */
 export function nestLogger(): Logger {

@@ -1,10 +1,10 @@
 import type { ModuleRef } from "@nestjs/core";
-import { definitionOf, isConsumer, type Consumer } from "../consumer/define-consumer.ts";
-import type { ConsumerChanges, ConsumerDefinition } from "../consumer/definition.ts";
-import type { Addressed, MadeDestination } from "../consumer/destination-definition.ts";
-import { InboxError, invalidOption } from "../errors.ts";
-import type { Handler, MessageHandler } from "../inbox/handler.ts";
-import { bound, injectionOf, providers, standIn, type Provide } from "../inbox/handlers/injection.ts";
+import { definitionOf, isConsumer, type Consumer } from "../../consumer/define-consumer.ts";
+import type { ConsumerChanges, ConsumerDefinition } from "../../consumer/definition.ts";
+import type { Addressed, MadeDestination } from "../../consumer/destination-definition.ts";
+import { InboxError, invalidOption } from "../../errors.ts";
+import type { Handler, MessageHandler } from "../../inbox/handler.ts";
+import { bound, injectionOf, providers, standIn, type Provide } from "../../inbox/handlers/injection.ts";
 
 /** A NestJS application, a testing module or a `ModuleRef`. */
 export type Providers = Pick<ModuleRef, "get">;

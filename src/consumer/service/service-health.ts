@@ -1,7 +1,7 @@
-import type { Run, RunHealth } from "../inbox/run/run.ts";
-import type { Work, WorkHealth } from "../inbox/run/work.ts";
-import type { Relay } from "../relay/create-relay.ts";
-import type { DestinationHealth } from "../relay/destination-health.ts";
+import type { Run, RunHealth } from "../../inbox/run/run.ts";
+import type { Work, WorkHealth } from "../../inbox/run/work.ts";
+import type { Relay } from "../../relay/create-relay.ts";
+import type { DestinationHealth } from "../../relay/destination-health.ts";
 
 /** How all parts of a service are doing. */
 export interface ServiceHealth {

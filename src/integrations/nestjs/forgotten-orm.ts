@@ -1,13 +1,13 @@
 import type { DiscoveryService } from "@nestjs/core";
-import { InboxError } from "../errors.ts";
-import { SealedTx } from "../inbox/handlers/sealed-tx.ts";
-import { isRetryIn, statementsOf, type MessageHandler } from "../inbox/handler.ts";
-import { errorToLog } from "../message/error-text.ts";
-import type { Log } from "../observe/log.ts";
-import { inHandler, type HandlerWatch } from "../orm/handler-scope.ts";
-import { kindOf } from "../orm/orm.ts";
-import { changesData } from "../util/sql-text/statement-kind.ts";
-import { watchOrm } from "../orm/watch-orm.ts";
+import { InboxError } from "../../errors.ts";
+import { SealedTx } from "../../inbox/handlers/sealed-tx.ts";
+import { isRetryIn, statementsOf, type MessageHandler } from "../../inbox/handler.ts";
+import { errorToLog } from "../../message/error-text.ts";
+import type { Log } from "../../observe/log.ts";
+import { inHandler, type HandlerWatch } from "../../orm/handler-scope.ts";
+import { kindOf } from "../../orm/orm.ts";
+import { changesData } from "../../util/sql-text/statement-kind.ts";
+import { watchOrm } from "../../orm/watch-orm.ts";
 
 /** The first provider that is an ORM. */
 export const findOrm = (discovery: DiscoveryService): object | undefined =>

@@ -1,8 +1,8 @@
-import { subscribe } from "../observe/events.ts";
-import { processMetrics } from "../observe/metrics.ts";
-import type { Tally } from "../observe/tally.ts";
-import type { StoreCore } from "../store/connection.ts";
-import { lockWaits } from "../store/locks.ts";
+import { subscribe } from "../../observe/events.ts";
+import { processMetrics } from "../../observe/metrics.ts";
+import type { Tally } from "../../observe/tally.ts";
+import type { StoreCore } from "../../store/connection.ts";
+import { lockWaits } from "../../store/locks.ts";
 
 const everyMs = 250;
 /** A handler may meet a lock long after its transaction began. So many samples cover the default of `handlerTimeoutMs`. */

@@ -2,15 +2,15 @@ import { once } from "node:events";
 import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { sendResponse } from "../webhooks/hosts/node-listener.ts";
-import { toRequest } from "../webhooks/read/node-request.ts";
-import { problemResponse } from "../webhooks/answer/problem.ts";
-import type { HttpReceiver } from "../webhooks/receiver.ts";
-import { pathOf, ServedRequest, takesServed, type AnyRequest } from "../webhooks/read/served-request.ts";
-import { pathsIn } from "../message/former-paths.ts";
-import { mustBe, type Rule } from "../options/option-rules.ts";
-import { keepAliveMs } from "../util/keep-alive.ts";
-import { within } from "../util/within.ts";
+import { sendResponse } from "../../webhooks/hosts/node-listener.ts";
+import { toRequest } from "../../webhooks/read/node-request.ts";
+import { problemResponse } from "../../webhooks/answer/problem.ts";
+import type { HttpReceiver } from "../../webhooks/receiver.ts";
+import { pathOf, ServedRequest, takesServed, type AnyRequest } from "../../webhooks/read/served-request.ts";
+import { pathsIn } from "../../message/former-paths.ts";
+import { mustBe, type Rule } from "../../util/options/option-rules.ts";
+import { keepAliveMs } from "../../util/keep-alive.ts";
+import { within } from "../../util/within.ts";
 import type { ServiceHealth } from "./service-health.ts";
 
 /** Where a service answers health checks. */

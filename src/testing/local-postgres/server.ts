@@ -5,7 +5,7 @@ import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { InboxError } from "../errors.ts";
+import { InboxError } from "../../errors.ts";
 import { postgresHome, type PostgresHome } from "./programs.ts";
 
 export interface ServerOptions {

@@ -1,11 +1,11 @@
-import { countEvents } from "../observe/count-events.ts";
-import { createLog, type Log, type Logger } from "../observe/log.ts";
-import { metrics, type Metric } from "../observe/metrics.ts";
-import { Tally, type OnValue, type Series } from "../observe/tally.ts";
-import { anything, type OptionRules } from "../options/option-rules.ts";
-import { checkStore } from "../store/check-store.ts";
-import type { Store } from "../store/store.ts";
-import { within } from "../util/within.ts";
+import { countEvents } from "../../observe/count-events.ts";
+import { createLog, type Log, type Logger } from "../../observe/log.ts";
+import { metrics, type Metric } from "../../observe/metrics.ts";
+import { Tally, type OnValue, type Series } from "../../observe/tally.ts";
+import { anything, type OptionRules } from "../../util/options/option-rules.ts";
+import { checkStore } from "../../store/check-store.ts";
+import type { Store } from "../../store/store.ts";
+import { within } from "../../util/within.ts";
 import { measureStore } from "./measure-store.ts";
 import { sampleLockWaits } from "./sample-lock-waits.ts";
 

@@ -1,6 +1,6 @@
-import { invalidOption } from "../errors.ts";
-import { withoutCredentials } from "../util/url-credentials.ts";
-import { showValue } from "../util/show-value.ts";
+import { invalidOption } from "../../errors.ts";
+import { withoutCredentials } from "../url-credentials.ts";
+import { showValue } from "../show-value.ts";
 
 /** Throws `invalid-option` with the rule and the wrong value. */
 export function refuseOption(rule: string, value: unknown): never {

@@ -1,10 +1,10 @@
-import { invalidOption } from "../errors.ts";
-import { CallCleanup, type BeforeCleanup } from "../inbox/maintenance/call-cleanup.ts";
-import { OutcomeCounter, type OutcomeCounts } from "../inbox/report/outcome-counts.ts";
-import type { Work, WorkOptions } from "../inbox/run/work.ts";
-import { aWholeNumber, required, type OptionRules } from "../options/option-rules.ts";
-import { ofCall, ScheduledCall, type CallPart } from "../queue/scheduled-call.ts";
-import type { Relay } from "../relay/create-relay.ts";
+import { invalidOption } from "../../errors.ts";
+import { CallCleanup, type BeforeCleanup } from "../../inbox/maintenance/call-cleanup.ts";
+import { OutcomeCounter, type OutcomeCounts } from "../../inbox/report/outcome-counts.ts";
+import type { Work, WorkOptions } from "../../inbox/run/work.ts";
+import { aWholeNumber, required, type OptionRules } from "../../util/options/option-rules.ts";
+import { ofCall, ScheduledCall, type CallPart } from "../../queue/scheduled-call.ts";
+import type { Relay } from "../../relay/create-relay.ts";
 
 /** How much time a call of `runDue` has. */
 export interface RunDueOptions {

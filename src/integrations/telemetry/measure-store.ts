@@ -1,16 +1,16 @@
-import { storeMetrics as metrics } from "../observe/metrics.ts";
-import type { Tally } from "../observe/tally.ts";
-import { countRecovered, ledgerAge } from "../store/ledger-figures.ts";
-import { countDecided } from "../store/quarantine/decision.ts";
-import { listPausedParts, type Pausable } from "../store/queue/part-pauses.ts";
-import { listPaused } from "../store/queue/pauses.ts";
-import { queueStatus } from "../store/queue/queue-status.ts";
-import { listRetention } from "../store/retention/list-retention.ts";
-import { storageSize } from "../store/storage-size.ts";
-import { countStuck, findStuck } from "../store/stuck/stuck.ts";
-import type { Store } from "../store/store.ts";
-import { routeStatus } from "../store/queue/route-status.ts";
-import { groupBy } from "../util/group-by.ts";
+import { storeMetrics as metrics } from "../../observe/metrics.ts";
+import type { Tally } from "../../observe/tally.ts";
+import { countRecovered, ledgerAge } from "../../store/ledger-figures.ts";
+import { countDecided } from "../../store/quarantine/decision.ts";
+import { listPausedParts, type Pausable } from "../../store/queue/part-pauses.ts";
+import { listPaused } from "../../store/queue/pauses.ts";
+import { queueStatus } from "../../store/queue/queue-status.ts";
+import { listRetention } from "../../store/retention/list-retention.ts";
+import { storageSize } from "../../store/storage-size.ts";
+import { countStuck, findStuck } from "../../store/stuck/stuck.ts";
+import type { Store } from "../../store/store.ts";
+import { routeStatus } from "../../store/queue/route-status.ts";
+import { groupBy } from "../../util/group-by.ts";
 
 /** Replaces what the tally knows about the database. After a failure it knows nothing. */
 export async function measureStore(store: Store, tally: Tally): Promise<void> {

@@ -5,10 +5,10 @@ import {
   type MeterProvider,
   type Observable,
 } from "@opentelemetry/api";
-import { metrics, type Metric } from "../observe/metrics.ts";
-import type { Series } from "../observe/tally.ts";
-import { checkOptions } from "../options/option-rules.ts";
-import { version } from "../store/version.ts";
+import { metrics, type Metric } from "../../observe/metrics.ts";
+import type { Series } from "../../observe/tally.ts";
+import { checkOptions } from "../../util/options/option-rules.ts";
+import { version } from "../../store/version.ts";
 import { Meter, meterRules, type MeterOptions } from "./meter.ts";
 
 /**

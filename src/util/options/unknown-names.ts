@@ -1,6 +1,6 @@
-import { invalidOption } from "../errors.ts";
+import { invalidOption } from "../../errors.ts";
 import { refuseOption } from "./refuse-option.ts";
-import { showValue } from "../util/show-value.ts";
+import { showValue } from "../show-value.ts";
 
 /** Options that decide which messages count as the same. If one was lost to a typing error, mending that changes the ids. */
 const decidesIdentity = /^(?:identity|id[A-Z].*|producer(?:Path)?|tenant.*|period|unit)$/;

@@ -1,7 +1,7 @@
-import { metrics, storeMetrics, type Metric } from "../observe/metrics.ts";
-import type { Series } from "../observe/tally.ts";
+import { metrics, storeMetrics, type Metric } from "../../observe/metrics.ts";
+import type { Series } from "../../observe/tally.ts";
 import { Meter, meterRules, type MeterOptions, type Reading } from "./meter.ts";
-import { checkOptions } from "../options/option-rules.ts";
+import { checkOptions } from "../../util/options/option-rules.ts";
 
 /** What the inbox needs of a `Registry` of `prom-client`. */
 export interface PrometheusRegistry {
