@@ -64,6 +64,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
     "inbox",
     "queue",
     "outbox",
+    "doctor",
     "orm",
     "store",
     "message",
@@ -229,6 +230,32 @@ test("imports between layers point one way", () => {
   );
 });
 
+test("no import points upward", () => {
+  const rows = [
+    ["entry point", "cli"],
+    ["console", "testing", "integrations"],
+    ["consumer"],
+    ["operate"],
+    ["brokers"],
+    ["webhooks", "relay"],
+    ["inbox"],
+    ["queue", "outbox", "doctor"],
+    ["store", "observe"],
+    ["message", "orm"],
+    ground,
+  ];
+  const rowOf = (file: string): number => rows.findIndex((row) => row.includes(layerOf(file)));
+  assert.deepEqual(
+    files.filter((file) => rowOf(file) === -1),
+    [],
+  );
+  const upward = imports.filter(({ from, to }) => rowOf(to) < rowOf(from));
+  assert.deepEqual(
+    upward.map(({ from, to }) => `${nameOf(from)} -> ${nameOf(to)}`),
+    [],
+  );
+});
+
 test("a message goes one way: attempt, decide, record, finish", () => {
   const importsInto = (from: RegExp, to: RegExp): string[] =>
     imports
@@ -262,7 +289,12 @@ test("optional packages are imported where they are asked for, never when the li
     "integrations/nestjs/consumer-module",
     "integrations/nestjs/consumer-service",
     "nestjs",
-  ].concat("opentelemetry", "integrations/telemetry/opentelemetry", "integrations/telemetry/traced");
+  ].concat(
+    "opentelemetry",
+    "integrations/nestjs/nest-logger",
+    "integrations/telemetry/opentelemetry",
+    "integrations/telemetry/traced",
+  );
   assert.deepEqual(
     imports.filter(({ from, to }) => integration.includes(nameOf(to)) && !integration.includes(nameOf(from))),
     [],
@@ -380,6 +412,7 @@ const sharedState: Readonly<Record<string, string>> = {
   "cli/loader/import-module: modules": "a module of the user runs once in a process",
   "cli/loader/tsconfig: warned": "each warning is given once in a process",
   "inbox/attempt/key-turn: followed": "promise hooks are on or off for the whole process",
+  "outbox/warn-of-fields: warnedOf": "a process warns once for each field",
   "relay/fit-trace: warned": "a process warns once for each destination",
   "inbox/crash/lost-connection: running": "a crash of the server ends the connections of every route",
   "message/json-meaning: openKeys": "scratch space of one synchronous call",

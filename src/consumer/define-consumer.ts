@@ -11,6 +11,7 @@ import type { Store } from "../store/store.ts";
 import { checkDefinition, makesPool } from "./check-definition.ts";
 import { recordRetention } from "./clean-without-routes.ts";
 import { consumerOutbox, type ConsumerOutbox } from "./consumer-outbox.ts";
+import { changeRules } from "./definition-rules.ts";
 import type { ConsumerChanges, ConsumerDefinition, GivenDefinition, PoolOption } from "./definition.ts";
 import type { Addressed, EffectsOf } from "./destination-definition.ts";
 import { openConsumer, type OpenConsumer } from "./open-consumer.ts";
@@ -215,7 +216,9 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
       );
     },
     store: async (schema) => storeIn((await open()).store, schema),
-    with({ url: other, pool, orm, ...changes }) {
+    with(given) {
+      checkOptions("", given, changeRules);
+      const { url: other, pool, orm, ...changes } = given;
       if (other !== undefined && pool === undefined && !makesPool(definition.pool))
         throw invalidOption(
           `The consumer ${showValue(definition.name)} has a fixed pool, so it cannot use another database. Make pool a function: (url) => new pg.Pool({ connectionString: url }).`,

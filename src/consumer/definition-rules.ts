@@ -2,7 +2,8 @@
 // the environment's variables, so numbers and the like are only checked when the consumer opens: see `whenOpened`.
 import { invalidOption } from "../errors.ts";
 import { checkHandler } from "../inbox/handler.ts";
-import { aConsumerName, anOutbox, engineRules, sourceRules, workerRules } from "../inbox/option-rules.ts";
+import { aConsumerName, anOutbox, engineRules } from "../inbox/option-rules.ts";
+import { sourceRules, workerRules } from "../inbox/run/run-rules.ts";
 import { refuseInvisible } from "../message/check-name.ts";
 import { aSchema } from "../inbox/handlers/by-type.ts";
 import {
@@ -72,6 +73,9 @@ export const consumerRules: OptionRules<ConsumerDefinition> = {
   routes: required(byName),
   destinations: byName,
 };
+
+/** The options of `consumer.with`. Their values are checked as part of the definition that they make. */
+export const changeRules = whenOpened({ ...consumerRules, url: anything });
 
 /** The options of a consumer that a route can replace for itself. */
 export const routeOverrideRules: OptionRules<RouteOverrides> = {

@@ -16,7 +16,6 @@ import { retryRules } from "../queue/retry.ts";
 import type { OutboxSettings } from "./handlers/handler-outbox.ts";
 import type { InboxOptions } from "./options.ts";
 import { aProtection } from "./protection.ts";
-import type { RunOptions } from "./run/run.ts";
 
 const dayMs = 86_400_000;
 
@@ -61,28 +60,4 @@ export const engineRules: OptionRules<Omit<InboxOptions, "store" | "consumer" | 
   idTime: anything,
   logger: anything,
   onProblem: anything,
-};
-
-/** `NaN` would switch off a limit or an alarm. */
-const aLimit = mustBe("a number that is not negative", (value) => typeof value === "number" && value >= 0);
-
-/** The options of a consumer's workers. */
-export const workerRules: OptionRules<
-  Pick<RunOptions, "stopTimeoutMs" | "workerLeaseMs" | "stalledAfterMs" | "listen">
-> = {
-  stopTimeoutMs: aWholeNumber(0, dayMs),
-  workerLeaseMs: aWholeNumber(100, dayMs),
-  stalledAfterMs: aLimit,
-  listen: aFlag,
-};
-
-/** The options of a route with a source. */
-export const sourceRules: OptionRules<Pick<RunOptions, "mode" | "maxInHand" | "maxInHandBytes" | "kept">> = {
-  mode: anyOf("inline", "store-first"),
-  maxInHand: aLimit,
-  maxInHandBytes: aLimit,
-  kept: mustBe(
-    "a function, such as async () => kafkaFacts(topic, config)",
-    (value) => typeof value === "function",
-  ),
 };

@@ -22,7 +22,7 @@ import type { Role } from "./lane-context.ts";
 import { schemasEngine } from "./many-schemas/schemas-engine.ts";
 import { longTransactionMs, type SchemaEngine } from "./many-schemas/schemas-run.ts";
 import { checkValues } from "../util/options/option-rules.ts";
-import { sourceRules, workerRules } from "./option-rules.ts";
+import { sourceRules, workerRules } from "./run/run-rules.ts";
 import type { EngineOptions } from "./options.ts";
 import { checkCaller, checkSource } from "./protection.ts";
 import { RouteRequests } from "./report/route-requests.ts";

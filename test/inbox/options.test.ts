@@ -54,10 +54,7 @@ test("refuses options that break their rule, naming field, rule and value", asyn
     ],
     [{ looger: console }, /There is no option looger\. Did you mean logger\?/],
     [{ handlerTimeoutMS: 5 }, /Did you mean handlerTimeoutMs\?/],
-    [
-      { retry: { maxAttemps: 5 } },
-      /There is no option retry\.maxAttemps\. Did you mean retry\.maxAttempts\?/,
-    ],
+    [{ retry: { maxAttemps: 5 } }, /There is no option retry\.maxAttemps\. Did you mean maxAttempts\?/],
     [{ fingerprint: { by: "md5" } }, /fingerprint\.by must be/],
     [{ fingerprint: { by: "json", except: ["sentAt"] } }, /fingerprint\.except\[0\]/],
   ];
@@ -66,16 +63,19 @@ test("refuses options that break their rule, naming field, rule and value", asyn
 });
 
 test("refuses options of a run that break their rules", async () => {
+  const source = { name: "files", start: () => assert.fail("It must not start.") } as Source;
+  const run = async (options: object, route: object = {}) =>
+    (await open(options, route)).route("events").run(() => source);
   for (const [opening, text] of [
-    [() => open({}, { mode: "later" }), /mode must be one of inline, store-first; got "later"/],
-    [() => open({}, { maxInHand: -1 }), /maxInHand must be a whole/],
+    [() => run({}, { mode: "later" }), /mode must be one of inline, store-first; got "later"/],
+    [() => run({}, { maxInHand: -1 }), /maxInHand must be a whole/],
     [
-      () => open({}, { kept: "40d" }),
+      () => run({}, { kept: "40d" }),
       /kept must be a function, such as async \(\) => kafkaFacts\(topic, config\)/,
     ],
-    [() => open({ workerLeaseMs: 5 }), /workerLeaseMs must be a whole/],
-    [() => open({ stopTimeoutMs: -1 }), /stopTimeoutMs must be a whole/],
-    [() => open({ stalledAfterMs: "1m" }), /stalledAfterMs must be a whole/],
+    [() => run({ workerLeaseMs: 5 }), /workerLeaseMs must be a whole/],
+    [() => run({ stopTimeoutMs: -1 }), /stopTimeoutMs must be a whole/],
+    [() => run({ stalledAfterMs: "1m" }), /stalledAfterMs must be a whole/],
   ] as const)
     await assert.rejects(opening, refused(text), String(text));
 });

@@ -131,7 +131,7 @@ test("a stored mode leaves out exactly what its options named", () => {
 
 const wrong: readonly (readonly [unknown, RegExp])[] = [
   [{ by: "hash" }, /fingerprint\.by/],
-  [null, /fingerprint\.by/],
+  [null, /fingerprint needs an object of options; got null/],
   [{ by: "bytes", except: ["/a"] }, /fingerprint\.except/],
   [{ by: "json", except: "/a" }, /fingerprint\.except/],
   [{ by: "json", except: ["/ok", "sentAt"] }, /fingerprint\.except\[1\].*begin with/],

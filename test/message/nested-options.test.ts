@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import { createVerify } from "../../src/webhooks/verify/verify.ts";
+import { webhookRules } from "../../src/webhooks/webhook-rules.ts";
 import { aManagement } from "../../src/brokers/rabbitmq/management.ts";
 import { fingerprintMode } from "../../src/message/fingerprint.ts";
 import { retentionPlan } from "../../src/operate/retention/plan.ts";
@@ -9,8 +10,7 @@ import { retentionPlan } from "../../src/operate/retention/plan.ts";
 test("unknown options are named at every depth", () => {
   for (const [name, make] of Object.entries({
     "fingerprint.exclude": () => fingerprintMode({ by: "json", exclude: ["/at"] } as never),
-    "verify.tolerance": () =>
-      createVerify({ scheme: "stripe", secret: "s", tolerance: 1 } as never, Date.now),
+    "verify.tolerance": () => webhookRules.verify({ scheme: "stripe", secret: "s", tolerance: 1 }, "verify"),
     "management.user": () => aManagement({ url: "http://localhost", user: "ann" }, "management"),
     "declared.partnerRetry": () => retentionPlan({ brokers: [], declared: { partnerRetry: 1 } as never }),
   }))

@@ -261,7 +261,11 @@ test("retryNow obeys a text", async (t) => {
   await place.commit((tx) => place.outbox.sendAll(tx, effects));
   await place.pool.query("update waiting set last_code = 'destination-failed'");
   const admin = createAdmin({ store: place.store });
-  assert.equal(await admin.retryNow({ destination: "mail", text: "Green lamp", until: null as never }), 1);
+  await assert.rejects(
+    admin.retryNow({ destination: "mail", until: null as never }),
+    /filter\.until must be/,
+  );
+  assert.equal(await admin.retryNow({ destination: "mail", text: "Green lamp" }), 1);
   assert.deepEqual((await admin.decisions())[0]?.subject, {
     destination: "mail",
     byText: true,

@@ -60,7 +60,9 @@ export const aWholeNumber = (least: number, most: number): Rule =>
   );
 
 export const anyOf = (...allowed: readonly string[]): Rule =>
-  mustBe(`one of ${allowed.join(", ")}`, (value) => allowed.includes(value as string));
+  mustBe(allowed.length === 1 ? `"${allowed[0]}"` : `one of ${allowed.join(", ")}`, (value) =>
+    allowed.includes(value as string),
+  );
 
 /** For an option that is an object of options itself. */
 export const anObjectWith =

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -66,6 +67,8 @@ export const messageOf = (payment: Payment): MessageInput => ({
   key: payment.account,
 });
 
+const unsent = (): never => assert.fail("A replay only stores effects.");
+
 export const why = { by: "ann", why: "the sums were wrong" };
 
 /** An inbox of the consumer `accounting`, and replays over the same tables. */
@@ -85,6 +88,7 @@ export async function testReplay(t: Scope): Promise<TestReplay> {
       retry,
       maxTransactionMs,
       logger: keepLog().logger,
+      destinations: { mail: unsent, audit: unsent },
       routes: { events: { format, handler: handler as () => undefined } },
     }).with(changes ?? {});
     onTestEnd(t, () => consumer.close());

@@ -172,7 +172,7 @@ for (const [field, facts] of [
   test(`a wrong duration is refused: ${field} ${JSON.stringify(facts)}`, () => {
     assert.throws(() => retentionPlan(facts), {
       code: "invalid-option",
-      message: new RegExp(`^${field.replaceAll(".", "\\.")} `),
+      message: new RegExp(`^(retentionPlan: )?${field.replaceAll(".", "\\.")} `),
     });
   });
 }
