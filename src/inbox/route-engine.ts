@@ -22,6 +22,7 @@ import type { Role } from "./lane-context.ts";
 import { schemasEngine } from "./many-schemas/schemas-engine.ts";
 import { longTransactionMs, type SchemaEngine } from "./many-schemas/schemas-run.ts";
 import { checkValues } from "../util/options/option-rules.ts";
+import { tuned } from "../util/tuning.ts";
 import { sourceRules, workerRules } from "./run/run-rules.ts";
 import type { EngineOptions } from "./options.ts";
 import { checkCaller, checkSource } from "./protection.ts";
@@ -150,7 +151,10 @@ function engineInSchema(
     },
     work(workOptions = {}) {
       checkValues("", workOptions, workerRules);
-      return workPending({ ...ofWorkers, options: workOptions });
+      // The test kit's workers have no patience with a webhook that keeps failing.
+      const limits = tuned(workOptions, settings.limits);
+      const own = limits === settings.limits ? context : { ...context, settings: { ...settings, limits } };
+      return workPending({ ...ofWorkers, context: own, options: workOptions });
     },
     dryRun: (message, dryRunOptions) => dryRun(context, message, dryRunOptions),
   };
