@@ -4,6 +4,8 @@ import { createAdmin, defineConsumer, type MessageHandler } from "../../src/inde
 import { again, sent, type Answer } from "../../src/relay/answer.ts";
 import type { Destination } from "../../src/relay/destination.ts";
 import type { Effect } from "../../src/relay/effect.ts";
+import { hint } from "../../src/store/queue/hints.ts";
+import { destinationQueue } from "../../src/store/queue/queue-name.ts";
 import { queueStatus } from "../../src/store/queue/queue-status.ts";
 import { tryDestinationNow } from "../../src/store/workers/report.ts";
 import { message, recordEffect, testInbox } from "../inbox/support.ts";
@@ -120,7 +122,11 @@ test("a running relay obeys the pause that another relay was asked for", async (
   await until(
     async () => (await place.pool.query("select from breaker where name = 'asked'")).rowCount === 1,
   );
-  await until(() => relays.every((relay) => relay.health()["there"]?.state === "paused"));
+  await until(async () => {
+    // An idle relay reads the pause when it next looks for work.
+    await hint(place.store, destinationQueue("there"));
+    return relays.every((relay) => relay.health()["there"]?.state === "paused");
+  });
   await request(place, ["second"]);
   await Promise.all(relays.map((relay) => relay.stop()));
   assert.deepEqual(calls, ["first"]);

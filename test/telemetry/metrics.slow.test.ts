@@ -24,6 +24,8 @@ import { useEverything } from "./use-everything.ts";
 
 const c = 'inbox_consumer_name="accounting"';
 const later = 'inbox_consumer_name="later"';
+const cRoute = `${c},inbox_route_name="events"`;
+const laterRoute = `${later},inbox_route_name="events"`;
 const d = 'inbox_destination_name="there"';
 
 /**
@@ -69,11 +71,23 @@ const contract: Readonly<Record<string, readonly string[]>> = {
   "inbox.id.faults counter {message}": [
     `inbox_id_faults_total{${later},inbox_producer_name="payments",inbox_finding="ids-from-payload"} 20`,
   ],
-  // Only a declared consumer has routes: see consumer/route-names.test.ts.
-  "inbox.route.messages counter {message}": [],
-  "inbox.route.handler.failures counter {failure}": [],
+  "inbox.route.messages counter {message}": [
+    `inbox_route_messages_total{${cRoute},inbox_outcome="applied"} 4`,
+    `inbox_route_messages_total{${cRoute},inbox_outcome="duplicate"} 1`,
+    `inbox_route_messages_total{${cRoute},inbox_outcome="conflict"} 1`,
+    `inbox_route_messages_total{${cRoute},inbox_outcome="rejected"} 1`,
+    `inbox_route_messages_total{${cRoute},inbox_outcome="failed"} 1`,
+    `inbox_route_messages_total{${laterRoute},inbox_outcome="stored"} 22`,
+  ],
+  "inbox.route.handler.failures counter {failure}": [
+    `inbox_route_handler_failures_total{${cRoute},error_type="handler-rejected"} 1`,
+    `inbox_route_handler_failures_total{${cRoute},error_type="TypeError"} 1`,
+  ],
   "inbox.route.refusals counter {request}": [],
-  "inbox.route.handler.duration histogram s": [],
+  "inbox.route.handler.duration histogram s": [
+    `inbox_route_handler_duration_seconds_sum{${cRoute}} ?`,
+    `inbox_route_handler_duration_seconds_count{${cRoute}} 4`,
+  ],
   "inbox.outbox.attempts counter {attempt}": [
     `inbox_outbox_attempts_total{${d},inbox_answer="sent"} 1`,
     `inbox_outbox_attempts_total{${d},inbox_answer="refused"} 1`,
@@ -110,14 +124,36 @@ const contract: Readonly<Record<string, readonly string[]>> = {
     `inbox_ledger_overdue_seconds{${c}} 0`,
     `inbox_ledger_overdue_seconds{${later}} 0`,
   ],
-  "inbox.route.waiting.messages gauge {message}": [],
-  "inbox.route.waiting.age gauge s": [],
-  "inbox.route.quarantine.open gauge {entry}": [],
-  "inbox.route.day.taken gauge {message}": [],
+  "inbox.route.waiting.messages gauge {message}": [
+    `inbox_route_waiting_messages{${cRoute},inbox_state="ready"} 0`,
+    `inbox_route_waiting_messages{${cRoute},inbox_state="scheduled"} 0`,
+    `inbox_route_waiting_messages{${cRoute},inbox_state="behind"} 0`,
+    `inbox_route_waiting_messages{${laterRoute},inbox_state="ready"} 22`,
+    `inbox_route_waiting_messages{${laterRoute},inbox_state="scheduled"} 0`,
+    `inbox_route_waiting_messages{${laterRoute},inbox_state="behind"} 0`,
+  ],
+  "inbox.route.waiting.age gauge s": [
+    `inbox_route_waiting_age_seconds{${cRoute}} 0`,
+    `inbox_route_waiting_age_seconds{${laterRoute}} ?`,
+  ],
+  "inbox.route.quarantine.open gauge {entry}": [
+    `inbox_route_quarantine_open{${cRoute}} 1`,
+    `inbox_route_quarantine_open{${laterRoute}} 0`,
+  ],
+  "inbox.route.day.taken gauge {message}": [
+    `inbox_route_day_taken{${cRoute}} ?`,
+    `inbox_route_day_taken{${laterRoute}} ?`,
+  ],
   "inbox.route.day.refused gauge {request}": [],
-  "inbox.route.taken.age gauge s": [],
+  "inbox.route.taken.age gauge s": [
+    `inbox_route_taken_age_seconds{${cRoute}} ?`,
+    `inbox_route_taken_age_seconds{${laterRoute}} ?`,
+  ],
   "inbox.paused gauge {pause}": [],
-  "inbox.route.refusing gauge {route}": [],
+  "inbox.route.refusing gauge {route}": [
+    `inbox_route_refusing{${cRoute}} 0`,
+    `inbox_route_refusing{${laterRoute}} 0`,
+  ],
   "inbox.storage.size gauge By": ["ledger", "other", "outbox", "quarantine", "waiting"].map(
     (table) => `inbox_storage_size_bytes{inbox_table="${table}"} ?`,
   ),
@@ -130,7 +166,8 @@ const samplesOf = (page: string): readonly string[] =>
     .filter((line) => line !== "" && !line.startsWith("#") && !/_bucket\{/.test(line))
     // A sample may meet a short wait or none. figures.test.ts has the value.
     .map((line) => line.replace("{}", "").replace(/^(inbox_lock_wait\w+) .*/, "$1"))
-    .map((line) => line.replace(/(_(?:seconds|seconds_sum|bytes)(?:\{.*\})?) (?!0$).*$/, "$1 ?"))
+    // A process writes what its routes took only now and then. route-traffic.slow.test.ts has the value.
+    .map((line) => line.replace(/(_(?:seconds|seconds_sum|bytes|day_taken)(?:\{.*\})?) (?!0$).*$/, "$1 ?"))
     .sort();
 
 test("every metric keeps its name, type, unit, labels and meaning, for Prometheus and for OpenTelemetry", async (t) => {

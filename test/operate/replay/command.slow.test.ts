@@ -91,7 +91,10 @@ test("inbox replay run needs a policy, a source, a handler, a confirmation and a
       /3 messages would run.*more than --at-most 2/,
     ],
     [[module, ...rebuild, ...source, "--at-most", "3", "--by", "ann"], /reason/],
-    [[module, ...rebuild, ...source.slice(0, 2), "--at-most", "9", ...why], /declares a consumer/],
+    [
+      [module, ...rebuild, ...source.slice(0, 2), "--at-most", "9", ...why],
+      /declares no consumer.*add your consumer with --module/,
+    ],
     [[module, ...rebuild, "--compensate", "m", ...source, ...why], /one policy/],
     [[...rebuild, ...source, ...why], /a second time/],
     [[module, ...rebuild, "--effects", "send", ...source, ...why], /needs --compensate/],
