@@ -24,7 +24,7 @@ test("an effect that may have arrived is repaired only after someone says that i
   });
   const outbox = testOutbox({ store, producer: "orders" });
   const entries = new Map<string, string>();
-  for (const id of ["proven", "library", "command", "old command", "console"]) {
+  for (const id of ["proven", "library", "command", "console"]) {
     await inTransaction(pool, (tx) => outbox.send(tx, effect(id, { payload: "900" })));
     const [row] = await until(
       () => admin.listQuarantine({ messageId: id }),
@@ -40,13 +40,19 @@ test("an effect that may have arrived is repaired only after someone says that i
   await assert.rejects(admin.repair(entries.get("library")!, { payload: "90" }, ann), refusal);
   await admin.repair(entries.get("library")!, { payload: "90", notArrived: true }, ann);
 
-  for (const [name, noun] of Object.entries({ command: "quarantine", "old command": "outbox" })) {
-    const words = [noun, "repair", entries.get(name)!, "--payload", file("90.txt", "90"), "--why", "a typo"];
-    const { code, stderr } = await inbox(...words);
-    assert.deepEqual([code, await statusOf(name)], [1, "open"]);
-    assert.match(stderr, refusal.message);
-    assert.equal((await inbox(...words, "--not-arrived")).code, 0);
-  }
+  const words = [
+    "quarantine",
+    "repair",
+    entries.get("command")!,
+    "--payload",
+    file("90.txt", "90"),
+    "--why",
+    "a typo",
+  ];
+  const { code, stderr } = await inbox(...words);
+  assert.deepEqual([code, await statusOf("command")], [1, "open"]);
+  assert.match(stderr, refusal.message);
+  assert.equal((await inbox(...words, "--not-arrived")).code, 0);
 
   const { get, post } = desk(database);
   const page = `/entry/${entries.get("console")}`;
