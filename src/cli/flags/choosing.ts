@@ -19,7 +19,7 @@ const alsoChoosing = "since from until outcome state status schema source file m
 function chooses(command: Command, option: Option): boolean {
   const has = (flag: string): boolean => command.options.some(({ long }) => long === flag);
   const name = option.attributeName();
-  if (has("--identity") && ["consumer", "producer", "tenant"].includes(name)) return false;
+  if (has("--max-line-bytes") && ["producer", "tenant"].includes(name)) return false;
   if (has("--id-from") && ["id", "producer", "tenant", "key", "type"].includes(name)) return false;
   return Object.hasOwn(choosingFields, name) || alsoChoosing.includes(name);
 }
