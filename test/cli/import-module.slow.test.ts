@@ -252,12 +252,6 @@ const accepted: Readonly<Record<string, Files>> = {
       class C { constructor(a: number, @at b: number) {} } export default n;`,
     ...settings({}),
   },
-  "a constructor's metadata without emitDecoratorMetadata, as in 0.5.0": {
-    "a.ts": `import ${JSON.stringify(import.meta.resolve("reflect-metadata"))};
-      class D {} @((_: unknown) => {}) class C { constructor(d: D) {} }
-      export default Reflect.getMetadata("design:paramtypes", C)[0] === D && 5;`,
-    ...settings({ experimentalDecorators: true }),
-  },
   "the metadata of decorators, among classes that import each other": {
     "a.ts": `import ${JSON.stringify(import.meta.resolve("reflect-metadata"))}; import { B } from "./b"; import { C } from "./c";
       export default Reflect.getMetadata("design:type", B.prototype, "c") === C && new C().b() === B && 5;`,

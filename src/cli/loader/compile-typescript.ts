@@ -38,7 +38,7 @@ export function compileTypeScript(
     fileName: file.endsWith("x") ? "module.tsx" : "module.ts",
     reportDiagnostics: true,
     compilerOptions: {
-      ...asEarlier(ts, tree),
+      experimentalDecorators: decoratesParameter(ts, tree),
       ...own,
       target: ts.ScriptTarget.ES2022,
       ...(isInOrder
@@ -74,22 +74,10 @@ export function compileTypeScript(
   };
 }
 
-/**
- * The commands of 0.5.0 read every decorator as an experimental one, with metadata, and could not decorate a field. A file that they
- * may have loaded keeps its metadata. A decorated parameter can only be experimental, and would otherwise be left out in silence.
- */
-function asEarlier(ts: typeof TypeScript, tree: TypeScript.SourceFile): TypeScript.CompilerOptions {
-  const decorated = new Set<TypeScript.SyntaxKind>();
-  function visit(node: TypeScript.Node): void {
-    if (ts.isDecorator(node)) decorated.add(node.parent.kind);
-    ts.forEachChild(node, visit);
-  }
-  visit(tree);
-  return {
-    experimentalDecorators: decorated.has(ts.SyntaxKind.Parameter),
-    emitDecoratorMetadata: !decorated.has(ts.SyntaxKind.PropertyDeclaration),
-  };
-}
+/** A decorated parameter can only be experimental, and would otherwise be left out in silence. */
+const decoratesParameter = (ts: typeof TypeScript, node: TypeScript.Node): boolean =>
+  (ts.isDecorator(node) && ts.isParameter(node.parent)) ||
+  ts.forEachChild(node, (child) => decoratesParameter(ts, child)) === true;
 
 /**
  * Looks for a statement such as `dotenv.config()` above an import. In CommonJS, `tsc` runs it first, and Babel would run it last.

@@ -27,8 +27,8 @@ const isJson = (specifier: string): boolean => specifier.endsWith(".json") && !s
  * This serves the modules of consumers, handlers, `--config` and `--decoder`, and works in the same way on every supported Node.js:
  * - `./credit.js`, `./credit` and `@/lib/credit` find `credit.ts`, by `paths` and `baseUrl` of the nearest `tsconfig.json`.
  * - JSON, enums, JSX, and types that are imported without `type` are accepted. Each file is compiled alone, as with `isolatedModules`.
- * - Decorators follow `experimentalDecorators`, and get their metadata. That setting is on without a `tsconfig.json`, and in a file that
- *   decorates a parameter.
+ * - Decorators follow `experimentalDecorators` and `emitDecoratorMetadata`. Both are on without a `tsconfig.json`, and the first is also
+ *   on in a file that decorates a parameter.
  * - A file with a class is compiled by the project's TypeScript, if that has a version from 5.4 to 6. A project on version 7 can add
  *   `@typescript/typescript6`. Otherwise Babel compiles the file. It calls every decorator as an experimental one, and refuses a standard
  *   decorator of a field, or one that replaces its method.
