@@ -164,7 +164,7 @@ export function makeFormat(name: IdentityName, options: IdentityOptions): Format
   const wrong = givenFlags(options).find(
     (flag) => !used.includes(flag) && !isHarmless(flag, options[flag]!, format),
   );
-  if (wrong === undefined) return { ...format, settings: JSON.stringify(values) };
+  if (wrong === undefined) return format;
   throw new UsageError(
     `The format ${name} does not use ${flagName(wrong)}. Leave it out, or choose --identity ${usedBy[wrong].join(" or ")}.`,
   );

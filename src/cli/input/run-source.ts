@@ -50,7 +50,7 @@ export interface RunSource {
 export interface RunSourcePlan {
   /** Whether it is a broker, which forgets each message that the run has acknowledged. */
   readonly isBroker?: true;
-  open(checkpoints: CheckpointStore, onNotice: (text: string) => void): RunSource;
+  open(checkpoints: CheckpointStore): RunSource;
 }
 
 /**
@@ -70,9 +70,9 @@ export async function planSource(
   if (!whole && maxFileBytes !== undefined)
     say("warning: --max-file-bytes is ignored, because lines are read.");
 
-  function openDocuments(checkpoints: CheckpointStore, onNotice: (text: string) => void): RunSource {
+  function openDocuments(checkpoints: CheckpointStore): RunSource {
     const identity = captured(format);
-    const source = documents({ from, identity, tenant, maxFileBytes, checkpoints, onNotice });
+    const source = documents({ from, identity, tenant, maxFileBytes, checkpoints, onNotice: say });
     const progress = (): RunProgress => {
       const { unsettled, ignored, files, totalFiles } = source.progress();
       return { unsettled, ignored, done: totalFiles === 0 ? undefined : files / totalFiles };
@@ -80,9 +80,16 @@ export async function planSource(
     return { source, progress };
   }
 
-  function openLines(checkpoints: CheckpointStore, onNotice: (text: string) => void): RunSource {
+  function openLines(checkpoints: CheckpointStore): RunSource {
     const input = from === "-" ? process.stdin : from;
-    const source = ndjson({ from: input, identity: format, tenant, maxLineBytes, checkpoints, onNotice });
+    const source = ndjson({
+      from: input,
+      identity: format,
+      tenant,
+      maxLineBytes,
+      checkpoints,
+      onNotice: say,
+    });
     const size = from === "-" ? undefined : statSync(from, { throwIfNoEntry: false })?.size;
     const progress = (): RunProgress => {
       const { unsettled, ignored, settledTo } = source.progress();

@@ -32,7 +32,7 @@ export function unreadLines(plan: ReplayPlan, scope: ReplayScope): readonly stri
 }
 
 /** A plan for people. */
-export function planLines(plan: ReplayPlan, scope: ReplayScope = {}): readonly string[] {
+export function planLines(plan: ReplayPlan, scope: ReplayScope): readonly string[] {
   const { original } = plan;
   const unread = unreadOf(plan, scope);
   const counts: readonly (readonly [string, number | undefined])[] = [
