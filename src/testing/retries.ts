@@ -1,6 +1,6 @@
 import type { Consumer } from "../consumer/define-consumer.ts";
 import { ignore } from "../errors.ts";
-import type { Work, WorkOptions } from "../inbox/run/work.ts";
+import type { Work } from "../inbox/run/work.ts";
 import { errorToLog } from "../message/error-text.ts";
 import { showValue } from "../util/show-value.ts";
 import type { Relay } from "../relay/create-relay.ts";
@@ -12,6 +12,7 @@ import { lookAgain } from "../store/queue/parked.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { tuning } from "../util/tuning.ts";
 import { within } from "../util/within.ts";
+import type { UsedConsumers } from "./used-consumers.ts";
 
 /** A webhook that keeps failing goes to quarantine now, and not after three days. */
 const draining = { untilDrained: true, [tuning]: { isPatient: false } };
@@ -28,16 +29,6 @@ export interface Unsettled {
 export interface DrainOptions {
   /** A consumer from `kit.use`. Its destinations get the effects when all messages are done. */
   readonly relay?: Consumer | undefined;
-}
-
-export type StartWorker = (options: WorkOptions) => Work;
-
-/** Where messages and effects wait. */
-export interface Storage {
-  /** Returns a store for each schema. */
-  stores(): Promise<readonly StoreCore[]>;
-  /** Returns the workers that the stored messages of declared consumers need. */
-  workers(): Promise<readonly StartWorker[]>;
 }
 
 const mostTries = 100;
@@ -71,11 +62,11 @@ interface Hurried {
 
 /** Stands in for the brokers and senders of a test, and for the time that passes between attempts. */
 export class Retries {
-  readonly #storage: Storage;
+  readonly #used: UsedConsumers;
   #unsettled: Unsettled[] = [];
 
-  constructor(storage: Storage) {
-    this.#storage = storage;
+  constructor(used: UsedConsumers) {
+    this.#used = used;
   }
 
   /** Keeps a delivery for `drain`. */
@@ -118,7 +109,7 @@ export class Retries {
     for (let round = 1; before !== ""; round++) {
       const running: Work[] = [];
       try {
-        for (const start of await this.#storage.workers()) running.push(start(draining));
+        for (const route of await this.#used.routesWithMessages()) running.push(route.work(draining));
         await this.#hurryUntil(Promise.all(running.map(({ finished }) => finished)));
       } finally {
         await Promise.allSettled(running.map((one) => one.stop()));
@@ -132,7 +123,7 @@ export class Retries {
   }
 
   async #inEach<Row>(read: (store: StoreCore) => Promise<readonly Row[]>): Promise<Row[]> {
-    return (await Promise.all((await this.#storage.stores()).map(read))).flat();
+    return (await Promise.all((await this.#used.stores()).map(read))).flat();
   }
 
   async #hurryUntil(done: Promise<unknown>, relay?: Relay): Promise<void> {

@@ -12,7 +12,7 @@ export interface SampleMessage extends Partial<Omit<MessageInput, "payload">> {
 export type PartsIn = (message: Message) => Parts;
 
 /** Makes the messages of a certification. A part that a sample leaves out comes from the route's format. Throws for an invalid sample. */
-export function samplesFrom(given: readonly SampleMessage[], partsIn?: PartsIn): readonly MessageInput[] {
+export function samplesFrom(given: readonly SampleMessage[], partsIn: PartsIn): readonly MessageInput[] {
   const ids = new Set(given.map(({ id }) => id));
   return given.map((sample, at) => {
     const isBody =
@@ -20,7 +20,7 @@ export function samplesFrom(given: readonly SampleMessage[], partsIn?: PartsIn):
     const payload = isBody ? sample.payload : JSON.stringify(sample.payload);
     const plain = { producer: "certification", id: `message-${at + 1}`, ...sample, payload };
     const message = createMessage(plain);
-    const found = partsIn?.(message) ?? {};
+    const found = partsIn(message);
     // Two samples are two messages, even if they were copied from one payload.
     const id = sample.id ?? (ids.has(found.id) ? undefined : found.id) ?? plain.id;
     ids.add(id);

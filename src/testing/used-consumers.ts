@@ -9,14 +9,13 @@ import { query, type StoreCore } from "../store/connection.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { migrate } from "../store/schema/install.ts";
 import { checkDeclared, onDatabase, type OnDatabase } from "./on-database.ts";
-import type { StartWorker, Storage } from "./retries.ts";
 import { takeSnapshot } from "./snapshot.ts";
 
 /** In every state, because all messages of a route may be behind those of another. */
 const sourcesSql = "select distinct source from inbox.waiting where queue = $1::text";
 
 /** The declared consumers of a kit, and the schemas in which they store. */
-export class UsedConsumers implements Storage {
+export class UsedConsumers {
   readonly #pool: Pool;
   readonly #url: string;
   readonly #store: StoreCore;
@@ -75,7 +74,7 @@ export class UsedConsumers implements Storage {
   }
 
   /** Only routes with stored messages get a worker, because the worker of a webhook needs its secret. */
-  async workers(): Promise<readonly StartWorker[]> {
+  async routesWithMessages(): Promise<readonly OpenRoute[]> {
     const routes = new Map<string, OpenRoute>();
     for (const { consumer } of this.#used) {
       const parts = await openPartsOf(consumer);
@@ -85,7 +84,7 @@ export class UsedConsumers implements Storage {
           if (route !== undefined) routes.set(`${route.name} ${consumer.name}`, route);
         }
     }
-    return [...routes.values()].map((route) => route.work.bind(route));
+    return [...routes.values()];
   }
 
   /** Stops the consumers, and empties the schemas that `use` has made. Each consumer opens again at its next call, and remembers nothing. */
