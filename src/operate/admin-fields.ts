@@ -1,4 +1,5 @@
 // The rules of what `Admin` takes. A misspelt part of a filter would match more than was meant.
+import { InboxError, invalidOption } from "../errors.ts";
 import {
   aFlag,
   anyOf,
@@ -39,6 +40,19 @@ export const limitFields: Record<"atMost" | "dryRun", Rule> = {
   atMost: aWholeNumber(0, 1e12),
   dryRun: aFlag,
 };
+
+/** Returns how many may match. Throws `invalid-option` with the sentence `needed` if only a dry run could do without the limit. */
+export function atMostIn(
+  { atMost, dryRun }: { atMost?: number | undefined; dryRun?: boolean | undefined },
+  needed: string,
+): number {
+  if (atMost === undefined && !dryRun) throw invalidOption(`${needed} A dry run counts them.`);
+  return atMost ?? 1e12;
+}
+
+/** The error for more matches than `atMost`. `what` counts them, such as "3 effects". */
+export const tooMany = (what: string, atMost: number, verb: string): InboxError =>
+  new InboxError("count-changed", `${what} match, but atMost is ${atMost}. Nothing was ${verb}.`);
 
 export const timeFields: Record<"since" | "until", Rule> = { since: aDate, until: aDate };
 

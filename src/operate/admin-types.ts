@@ -77,7 +77,7 @@ export interface EraseOptions {
  * What people see and decide: for the commands, for a console, or for a page of your own. Messages and effects are handled
  * alike: a message waits for its `consumer`, an effect for its `destination`.
  */
-export interface Admin extends AdminAdditions {
+export interface Admin {
   /** How each consumer and each destination is doing. */
   status(): Promise<readonly QueueStatus[]>;
   /** What each consumer is doing now, and when it last applied a message. */
@@ -201,9 +201,6 @@ export interface Admin extends AdminAdditions {
    * events. To delete it, decide about it, and then purge it.
    */
   erase(consumer: string, identity: Identity, decider: Decider, options?: EraseOptions): Promise<Erased>;
-}
-
-interface AdminAdditions {
   // Both overloads have the same type parameter, so that a mock or a wrapper which only knows messages still compiles.
   /** The effects in the history of a destination, newest first. */
   listHistory<Outcome extends EffectHistoryOutcome>(

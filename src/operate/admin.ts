@@ -27,7 +27,7 @@ import {
   required,
 } from "../util/options/option-rules.ts";
 import { pageFields, quarantineFields, queueFields, waitingFields } from "./admin-fields.ts";
-import { cancelAndRecord } from "./cancel-effect.ts";
+import { cancelOrStop } from "./cancel-effect.ts";
 import { cancelMatching } from "./cancel-matching.ts";
 import { checkedDecider } from "./decider.ts";
 import { eraseMatching } from "./erase-matching.ts";
@@ -138,7 +138,10 @@ export function adminWith(
       checkOptions("filter.", filter, waitingFields);
       return countWaiting(store, filter);
     },
-    cancel: async (effect, decider) => cancelAndRecord(store, effect, checkedDecider(decider)),
+    async cancel(effect, decider) {
+      const end = await cancelOrStop(store, effect, checkedDecider(decider));
+      return end === "resend-stopped" ? "already-sent" : end;
+    },
     resend: (filter, decider, options) => resend(store, { filter, options }, decider),
     cancelMatching: (search, decider, options) =>
       cancelMatching({ store, redaction }, { search, options }, decider),

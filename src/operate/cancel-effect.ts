@@ -10,20 +10,10 @@ import { checkedDecider } from "./decider.ts";
 import type { EffectName } from "./effect-results.ts";
 import { resendWaits } from "../store/history/resend-effects.ts";
 
-/** Cancels an effect, and records who did, unless it is unknown or sent. With `"dry run"` it only answers. */
-export async function cancelAndRecord(
-  store: Store,
-  name: EffectName,
-  by: Decider | "dry run",
-): Promise<CancelAnswer> {
-  const end = await cancelOrStop(store, name, by);
-  return end === "resend-stopped" ? "already-sent" : end;
-}
-
 /** The answer of a cancellation for people. To a program, an effect whose resend was stopped is `already-sent`. */
 export type CancelEnd = CancelAnswer | "resend-stopped";
 
-/** `cancelAndRecord` that also tells whether it has stopped a resend. */
+/** Cancels an effect or stops its resend, and records who did, unless it is unknown or sent. With `"dry run"` it only answers. */
 export async function cancelOrStop(
   store: Store,
   name: EffectName,

@@ -1,4 +1,3 @@
-import { InboxError, invalidOption } from "../errors.ts";
 import { checkOptions } from "../util/options/option-rules.ts";
 import { transaction } from "../store/connection.ts";
 import { cancelFound, lockEffects, unpackUpTo, type FoundEffect } from "../store/effects/cancel-many.ts";
@@ -6,7 +5,7 @@ import type { CancelAnswer } from "../store/effects/cancel.ts";
 import { amendDecisionIn, insertDecision, type Decider } from "../store/quarantine/decision.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import type { StoredRow } from "../store/queue/scan-waiting.ts";
-import { limitFields } from "./admin-fields.ts";
+import { atMostIn, limitFields, tooMany } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
 import {
   cancelGaps,
@@ -130,16 +129,10 @@ export async function cancelMatching(
 ): Promise<CancelledMatching> {
   checkOptions("cancelMatching: ", options, limitFields);
   const checked = checkedDecider(decider);
-  if (options.atMost === undefined && !options.dryRun)
-    throw invalidOption("cancelMatching needs atMost: how many effects may match. A dry run counts them.");
-  const { atMost = 1e12 } = options;
+  const atMost = atMostIn(options, "cancelMatching needs atMost: how many effects may match.");
   const plan = await planCancel(reader, search, { atMost: options.dryRun ? 0 : atMost });
   const { matched } = plan.preview;
-  if (matched > atMost)
-    throw new InboxError(
-      "count-changed",
-      `${matched} effects match, but atMost is ${atMost}. Nothing was cancelled.`,
-    );
+  if (matched > atMost) throw tooMany(`${matched} effects`, atMost, "cancelled");
   return options.dryRun ? cancelResult(plan.preview) : carryOutCancel(reader, plan, checked);
 }
 

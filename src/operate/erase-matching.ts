@@ -1,4 +1,4 @@
-import { InboxError, invalidOption } from "../errors.ts";
+import { invalidOption } from "../errors.ts";
 import { descentOf } from "../message/descent.ts";
 import { literalPattern } from "../message/text-search.ts";
 import { aFlag, checkOptions, type Rule } from "../util/options/option-rules.ts";
@@ -20,7 +20,7 @@ import {
   type Place,
 } from "../store/retention/find-to-erase.ts";
 import { unnamedEntries } from "../store/retention/kept-by.ts";
-import { limitFields } from "./admin-fields.ts";
+import { atMostIn, limitFields, tooMany } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
 import { keptEffects } from "../store/retention/erase-effect-history.ts";
 import { requestedWith } from "../store/retention/requested-with.ts";
@@ -241,15 +241,10 @@ export async function eraseMatching(
 ): Promise<ErasedMatching> {
   checkOptions("eraseMatching: ", options, { ...limitFields, discard: aFlag });
   const checked = checkedDecider(decider);
-  if (options.atMost === undefined && options.dryRun !== true)
-    throw invalidOption("eraseMatching needs atMost: how many messages may match. A dry run counts them.");
-  const { atMost = 1e12 } = options;
+  const atMost = atMostIn(options, "eraseMatching needs atMost: how many messages may match.");
   const plan = await planErase([store], consumer, search);
   if (plan.matched <= atMost) return carryOutErase(plan, checked, options);
-  throw new InboxError(
-    "count-changed",
-    `${plan.matched} messages match, but atMost is ${atMost}. Nothing was erased.`,
-  );
+  throw tooMany(`${plan.matched} messages`, atMost, "erased");
 }
 
 /** A reason such as "jane@example.com has asked" would keep what is being erased. */

@@ -7,7 +7,7 @@ import { amendDecision, insertDecision, type Decider } from "../store/quarantine
 import { giveUpOn } from "../store/queue/give-up.ts";
 import { openWaiting } from "../store/queue/list-waiting.ts";
 import { scanWaiting } from "../store/queue/scan-waiting.ts";
-import { limitFields } from "./admin-fields.ts";
+import { atMostIn, limitFields, tooMany } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
 import {
   checkWaitingSearch,
@@ -133,16 +133,10 @@ export async function giveUp(
 ): Promise<GivenUp> {
   checkOptions("giveUp: ", options, limitFields);
   const checked = checkedDecider(decider);
-  if (options.atMost === undefined && !options.dryRun)
-    throw invalidOption("giveUp needs atMost: how many messages may match. A dry run counts them.");
-  const { atMost = 1e12 } = options;
+  const atMost = atMostIn(options, "giveUp needs atMost: how many messages may match.");
   const plan = await planGiveUp(reader, search, { atMost: options.dryRun ? 0 : atMost });
   const { matched } = plan.preview;
-  if (matched > atMost)
-    throw new InboxError(
-      "count-changed",
-      `${matched} failed messages match, but atMost is ${atMost}. Nothing was quarantined.`,
-    );
+  if (matched > atMost) throw tooMany(`${matched} failed messages`, atMost, "quarantined");
   return carryOutGiveUp(reader, plan, checked);
 }
 

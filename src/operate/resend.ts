@@ -21,7 +21,7 @@ import { amendDecisionIn, insertDecision, type Decider } from "../store/quaranti
 import { extendLifetimes } from "../store/queue/lifetimes.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { databaseTime } from "../store/replay/find-records.ts";
-import { limitFields, messageFields, queueFields, timeFields } from "./admin-fields.ts";
+import { atMostIn, limitFields, messageFields, queueFields, timeFields, tooMany } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
 import { retryAll } from "./retry-matching.ts";
 import { countGivenUp, expiredEffects, type EndedFilter, type Unsent } from "./unsent-effects.ts";
@@ -350,16 +350,10 @@ export async function resend(
 ): Promise<Resent> {
   checkOptions("resend: ", options, { ...limitFields, renewForMs: aLifetime, onProgress: aFunction });
   const checked = checkedDecider(decider);
-  if (options.atMost === undefined && !options.dryRun)
-    throw invalidOption("resend needs atMost: how many effects may be sent again. A dry run counts them.");
-  const { atMost = 1e12 } = options;
+  const atMost = atMostIn(options, "resend needs atMost: how many effects may be sent again.");
   const plan = await planResend(store, filter, options);
   const { matched } = plan.preview;
-  if (matched > atMost)
-    throw new InboxError(
-      "count-changed",
-      `${matched} effects match, but atMost is ${atMost}. Nothing was queued.`,
-    );
+  if (matched > atMost) throw tooMany(`${matched} effects`, atMost, "queued");
   if (options.dryRun) return { ...plan.preview, queued: 0, decision: undefined };
   return carryOutResend(store, plan, { ...checked, onProgress: options.onProgress });
 }

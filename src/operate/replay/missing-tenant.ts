@@ -56,7 +56,7 @@ export async function watchTenants(
         "replay-refused",
         `Messages such as ${showValue(lacking.id)} have no tenant, but ${showValue(of)} has taken messages of ${showValue(producer)} with a ` +
           "tenant. The replay would miss what was applied, discarded and repaired. Read the tenant as the original does: with tenantFrom or " +
-          "tenant in code, or with --tenant-path, --tenant-header or --tenant. If these messages never had a tenant, add " +
+          "tenant in code, or with --tenant. If these messages never had a tenant, add " +
           "--allow-missing-tenant, or allowMissingTenant in code.",
       );
     }
