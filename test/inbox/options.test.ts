@@ -63,7 +63,7 @@ test("refuses options that break their rule, naming field, rule and value", asyn
 });
 
 test("refuses options of a run that break their rules", async () => {
-  const source = { name: "files", start: () => assert.fail("It must not start.") } as Source;
+  const source = { name: "files", start: () => assert.fail("It must not start.") } as unknown as Source;
   const run = async (options: object, route: object = {}) =>
     (await open(options, route)).route("events").run(() => source);
   for (const [opening, text] of [
