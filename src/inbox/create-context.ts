@@ -2,7 +2,6 @@ import { alarmFrom } from "../doctor/alarm.ts";
 import { fingerprintMode } from "../message/fingerprint.ts";
 import { createGate } from "../queue/gate.ts";
 import { RecentOutcomes } from "../queue/recent-outcomes.ts";
-import { checkStore } from "../store/check-store.ts";
 import { storeWith } from "../store/transaction/orm-transaction.ts";
 import { KeyOwners } from "./attempt/key-owners.ts";
 import { Upkeep } from "./maintenance/upkeep.ts";
@@ -11,7 +10,7 @@ import { DroppedWork } from "./handlers/dropped-work.ts";
 import { createHandlerUsage } from "./handlers/handler-usage.ts";
 import { createIdentify } from "./identify.ts";
 import { InFlight } from "./in-flight.ts";
-import { settingsFrom, type EngineOptions, type InboxSettings } from "./options.ts";
+import { settingsFrom, type EngineOptions, type InboxSettings, type SchemaOptions } from "./options.ts";
 import { OutcomeTally } from "./report/outcome-tally.ts";
 import { Pace } from "./worker/pace.ts";
 import { Sharing } from "./sharing/sharing.ts";
@@ -22,10 +21,9 @@ import type { LaneContext, Role } from "./lane-context.ts";
 import type { Share } from "./share.ts";
 
 /** Checks the options, and makes the context for calls such as `process`: what fails is answered to the caller. */
-export function createContext(options: EngineOptions, role: Role, share: Share): LaneContext {
+export function createContext(options: SchemaOptions, role: Role, share: Share): LaneContext {
   const settings = settingsFrom(options);
   const { consumer } = options;
-  checkStore(options.store);
   const store = storeWith(options.store, settings.orm, (text) => settings.log.warnOnce(text));
   const mode = fingerprintMode(options.fingerprint);
   const { log, limits } = settings;

@@ -159,8 +159,8 @@ export function checkSource({ kind }: Protection, { name, byOffset = false }: Pr
   if (byOffset === (kind === "offsets")) return;
   throw invalidOption(
     byOffset
-      ? `${name} does not say how to find the id of a message, and protect: ${kind}() needs it. Set identity. If its records have no ids, see docs/sources/kafka.md#message-ids.`
-      : `protect: offsets() needs a log without ids, and ${name} is not one. Use kafka({ … }) without identity, or protect: ids().`,
+      ? `${name} does not say how to find the id of a message, and protect: ${kind}() needs it. Give the route a format. If its records have no ids, see docs/sources/kafka.md#message-ids.`
+      : `protect: offsets() needs a log without ids, and ${name} is not one. Use kafka({ … }) in a route without a format, or protect: ids().`,
   );
 }
 

@@ -24,7 +24,7 @@ import { longTransactionMs, type SchemaEngine } from "./many-schemas/schemas-run
 import { checkValues } from "../util/options/option-rules.ts";
 import { tuned } from "../util/tuning.ts";
 import { sourceRules, workerRules } from "./run/run-rules.ts";
-import type { EngineOptions } from "./options.ts";
+import type { EngineOptions, SchemaOptions } from "./options.ts";
 import { checkCaller, checkSource } from "./protection.ts";
 import { RouteRequests } from "./report/route-requests.ts";
 import { SourceRun } from "./run/source-run.ts";
@@ -50,7 +50,7 @@ export function createEngine(options: EngineOptions, share: Share = createShare(
           ? engineInSchema(ofSchema, own)
           : engineInSchema(ofSchema, { role, createWorker, share: role === "home" ? share : createShare() }),
       )
-    : engineInSchema(options, own).engine;
+    : engineInSchema({ ...options, store }, own).engine;
   void warnWithoutAsyncStacks(engine.log);
   return watchNestedCalls(engine);
 }
@@ -95,7 +95,7 @@ interface SchemaParts {
 }
 
 function engineInSchema(
-  options: EngineOptions,
+  options: SchemaOptions,
   { role, share, laneLimit, createWorker = createOrdinaryWorker }: SchemaParts,
 ): SchemaEngine {
   const made = createContext(options, role, share);

@@ -67,7 +67,7 @@ export function ormFrom(given: unknown, driver: string): Orm {
   const wanted = kind.driverOf?.(orm);
   if (wanted !== undefined && wanted !== driver) {
     throw invalidOption(
-      `${kind.name} uses the driver "${wanted}" here, and the inbox's store "${driver}". Give postgres(…) a pool of "${wanted}".`,
+      `${kind.name} uses the driver "${wanted}" here, and the inbox's store "${driver}". Give the consumer a pool of "${wanted}".`,
     );
   }
   const missing = kind.lacks?.(orm) ?? [];

@@ -13,7 +13,7 @@ import { isIgnoredResult, isQuarantine, isRetryIn } from "../handler.ts";
 import type { Given } from "../given.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { newItem } from "../new-item.ts";
+import { itemFor } from "./process-in-transaction.ts";
 import { receive } from "./receive.ts";
 import { showValue } from "../../util/show-value.ts";
 import { NativeQuery } from "../../orm/orm-kind.ts";
@@ -113,10 +113,7 @@ export async function dryRun(
   checkOptions("dryRun: ", options, { values: aFlag });
   const message = receive(given);
   if (isRejected(message)) throw new InboxError("decision-needs", message.rejected.text);
-  const item = newItem(context, message, {
-    source: context.settings.route.storesAs,
-    onSettled: () => undefined,
-  });
+  const item = itemFor(context, message);
   const ignored = ignoring(context, item);
   if (ignored === true) return { answer: { kind: "done" }, statements: [], effects: [] };
   if (ignored !== false) return { answer: failed(context, ignored), statements: [], effects: [] };

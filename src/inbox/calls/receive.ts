@@ -17,11 +17,6 @@ export function receive(given: Given): Received {
   return receiveMessage(input);
 }
 
-export const isList = (given: Given | readonly Given[]): given is readonly Given[] => Array.isArray(given);
-
-export const listOf = (given: Given | readonly Given[]): readonly Given[] =>
-  isList(given) ? given : [given];
-
 // A caller's object may have a member `json` of its own beside the payload.
 const isJsonInput = (given: Partial<MessageInput & JsonMessageInput>): given is JsonMessageInput =>
   given.payload === undefined && given.json !== undefined;

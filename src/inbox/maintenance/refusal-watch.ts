@@ -32,7 +32,7 @@ export class RefusalWatch {
   }
 
   /** Why a route refuses all its requests, as of the last look. */
-  reasonOf(name: string | undefined): RefusalReason | undefined {
+  reasonOf(name: string): RefusalReason | undefined {
     return this.#found.find(({ route }) => route === name)?.refusing;
   }
 

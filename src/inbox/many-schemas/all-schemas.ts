@@ -46,7 +46,6 @@ const mostNamed = 100;
  */
 export class AllSchemas implements Worker {
   readonly context: LaneContext;
-  readonly hasOneStore = false;
   readonly stopping: AbortSignal;
   readonly #shared: SchemasRun;
   readonly #home: Worker;

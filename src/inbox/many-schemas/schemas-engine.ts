@@ -11,7 +11,7 @@ import type { RouteEngine } from "../engine.ts";
 import type { Given } from "../given.ts";
 import type { Role } from "../lane-context.ts";
 import { limits as usualLimits } from "../limits.ts";
-import type { EngineOptions } from "../options.ts";
+import type { EngineOptions, SchemaOptions } from "../options.ts";
 import { idempotent } from "../protection.ts";
 import type { Share } from "../share.ts";
 import { keepingWebhooks } from "../stored-webhooks/keep-for-tenants.ts";
@@ -31,7 +31,7 @@ export interface Purpose {
   readonly createWorker?: CreateWorker;
 }
 
-type Make = (options: EngineOptions, purpose: Purpose) => SchemaEngine;
+type Make = (options: SchemaOptions, purpose: Purpose) => SchemaEngine;
 
 /** Many schemas may wait for the connections of one pool. */
 const patientMs = 30_000;
@@ -163,7 +163,7 @@ function checkOptions({ protect, consumer, orm, store }: EngineOptions): void {
       "protect: offsets() remembers one position for a whole partition, so it does not work with many schemas. Use ids() or versions().",
     );
   if (Buffer.byteLength(consumer) > maxConsumerBytes)
-    throw invalidOption(`With many schemas, consumer may have ${maxConsumerBytes} bytes at most.`);
+    throw invalidOption(`With many schemas, name may have ${maxConsumerBytes} bytes at most.`);
   if (orm !== undefined && ormFrom(orm, store.driver.name).on === undefined)
     throw invalidOption(
       "With many schemas, orm must be Drizzle, Kysely, Knex or a Pool of pg: others open transactions of their own.",

@@ -13,7 +13,7 @@ import type { TransactionsHealth } from "../sharing/sharing.ts";
 
 /** What `run` and `work` tell a health check. */
 export interface Health {
-  /** The route that it serves. Missing unless the consumer is declared. */
+  /** The route that it serves. */
   readonly route?: string | undefined;
   /**
    * `ok`: messages are processed, or there are none. `failing`: a handler fails for one message after another, or
@@ -57,7 +57,7 @@ export interface Health {
   readonly lost: LostTime | undefined;
   /** Whether old ids are deleted in time, and how many this process has deleted. */
   readonly cleanup: CleanupHealth;
-  /** Whether each message has a transaction of its own, and why. Missing if no handler runs. With many schemas, it speaks of one of them. */
+  /** Whether each message has a transaction of its own, and why. With many schemas, it speaks of one of them. */
   readonly transactions?: TransactionsHealth | undefined;
 }
 

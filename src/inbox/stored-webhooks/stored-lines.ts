@@ -28,23 +28,21 @@ const mostProofs = 1_000;
 /** Carries out a `Round` for each key of which a worker has taken webhooks. */
 export class StoredLines {
   readonly #context: LaneContext;
-  readonly #sources: readonly string[];
   readonly #feed: Feed;
   readonly #proofs = new Map<string, Proofs>();
   readonly #rounds = new Set<Promise<void>>();
   /** Collects the first runs of all keys, so that they reach the lanes in the order of arrival. */
   #firstRuns: Map<TakenMessage, LineRun> | undefined;
 
-  constructor(context: LaneContext, sources: readonly string[], feed: Feed) {
+  constructor(context: LaneContext, feed: Feed) {
     this.#context = context;
-    this.#sources = sources;
     this.#feed = feed;
   }
 
   /** Begins work on the messages of one take. Never rejects. */
   async start(taken: readonly TakenMessage[]): Promise<void> {
-    const { store, name } = this.#context;
-    const sources = this.#sources;
+    const { store, name, settings } = this.#context;
+    const sources = settings.route.names;
     const isInLine = ({ key, source = "" }: TakenMessage): boolean =>
       key !== undefined && sources.includes(source);
     const hands = [...groupBy(taken.filter(isInLine), tenantKeyOf).values()];

@@ -3,7 +3,6 @@ import type { InboxError } from "../../errors.ts";
 import { isStoreAway } from "../../store/outage.ts";
 import { dueSources } from "../../store/queue/due-sources.ts";
 import { lookAround } from "../../store/queue/look-around.ts";
-import { isTakenBy } from "../../store/queue/unrouted.ts";
 import { Wake } from "../../util/wake.ts";
 import { within } from "../../util/within.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -108,9 +107,9 @@ export class ConsumerPoll {
     const sources = await dueSources(
       store,
       name.consumer,
-      all.flatMap(({ router }) => router.taker.owns),
+      all.flatMap(({ router }) => router.names),
     );
-    const found = all.filter(({ router }) => sources.some((source) => isTakenBy(router.taker, source)));
+    const found = all.filter(({ router }) => sources.some((source) => router.names.includes(source)));
     return found.length > 0 ? found.filter((one) => running.includes(one)) : running.slice(0, 1);
   }
 

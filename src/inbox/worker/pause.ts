@@ -40,7 +40,7 @@ export class Pause {
   }
 
   /** The pause as one route sees it. All routes share each question to the database. */
-  ofRoute(route: string | undefined): Pause {
+  ofRoute(route: string): Pause {
     const own = new Pause(this.#store, this.#consumer, this.#log);
     own.#known = this.#known;
     own.#route = route;

@@ -56,8 +56,6 @@ export interface WorkerOptions {
 /** The part that `run` and `work` share: lanes that are fed from the waiting queue, and survive crashes and outages. */
 export interface Worker {
   readonly context: LaneContext;
-  /** Whether all of its messages are in the store of `context`. */
-  readonly hasOneStore: boolean;
   /** Aborted when the worker begins to stop. */
   readonly stopping: AbortSignal;
   /** Rejects if the database is away or its schema does not fit. */
@@ -300,7 +298,6 @@ export function createWorker({
 
   return {
     context: running,
-    hasOneStore: true,
     asHost: { watch, gate, store: servers.forStoring(outages), isAway: () => outages.away() },
     isIdle: () => feed.isIdle,
     stopping: stopping.signal,
