@@ -18,8 +18,7 @@ import { createContext } from "./create-context.ts";
 import type { RouteEngine } from "./engine.ts";
 import type { Given } from "./given.ts";
 import type { Received } from "../message/message.ts";
-import type { Role } from "./lane-context.ts";
-import { schemasEngine } from "./many-schemas/schemas-engine.ts";
+import { schemasEngine, type Purpose } from "./many-schemas/schemas-engine.ts";
 import { longTransactionMs, type SchemaEngine } from "./many-schemas/schemas-run.ts";
 import { checkValues } from "../util/options/option-rules.ts";
 import { tuned } from "../util/tuning.ts";
@@ -33,7 +32,7 @@ import { createShare, type Share } from "./share.ts";
 import { createWebhookQueue } from "./stored-webhooks/webhook-queue.ts";
 import { webhooksOf } from "./stored-webhooks/webhooks-in-hand.ts";
 import { createWakers } from "./worker/wakers.ts";
-import { createWorker as createOrdinaryWorker, type CreateWorker } from "./worker/worker.ts";
+import { createWorker as createOrdinaryWorker } from "./worker/worker.ts";
 
 /**
  * Makes the engine of a route. `share` holds what it has together with the other routes of its consumer. Throws `invalid-option`.
@@ -86,12 +85,9 @@ function told<T>(answer: Promise<T>): Promise<T> {
   return answer;
 }
 
-interface SchemaParts {
-  readonly role: Role;
+interface SchemaParts extends Purpose {
   readonly share: Share;
   readonly laneLimit?: LaneLimit;
-  /** Makes what handles the messages of its runs. */
-  readonly createWorker?: CreateWorker | undefined;
 }
 
 function engineInSchema(

@@ -28,7 +28,7 @@ import { missingSchema, strayHandler } from "./stray.ts";
 export interface Purpose {
   readonly role: Role;
   /** Makes what handles the messages of its runs. */
-  readonly createWorker?: CreateWorker;
+  readonly createWorker?: CreateWorker | undefined;
 }
 
 type Make = (options: SchemaOptions, purpose: Purpose) => SchemaEngine;
