@@ -1,6 +1,5 @@
 import { InboxError } from "../errors.ts";
 import { createIdentityDigest } from "../message/identity.ts";
-import { noteAdmin } from "../store/built-work.ts";
 import { alreadyDecided, carryOut, decide, decideMany, entryMissing } from "../store/quarantine/decide.ts";
 import { findDecision, listDecisions, noteProgress, type Decider } from "../store/quarantine/decision.ts";
 import { findEntry, type QuarantineEntry } from "../store/quarantine/find-entry.ts";
@@ -66,7 +65,6 @@ export function adminWith(
   options: AdminOptions,
   checksOf: ((entry: QuarantineEntry) => Promise<RepairChecks>) | undefined,
 ): Admin {
-  noteAdmin();
   checkOptions("createAdmin: ", options, {
     store: anything,
     payloadSchema: anything,

@@ -14,7 +14,8 @@ async function progressCase(t: TestContext) {
   const store = postgres(pool, { schema });
   const leave = (workerId: string): Promise<void> =>
     leaveSource(store, { consumer: "accounting", source: "orders", workerId });
-  const list = (consumer?: string): Promise<readonly SourceRow[]> => listSources(store, consumer);
+  const list = async (consumer?: string): Promise<readonly SourceRow[]> =>
+    (await listSources(store)).filter((row) => row.consumer === (consumer ?? row.consumer));
   const report = (worker: string, behindMs: number | undefined, everyMs = 15_000): Promise<void> =>
     reportProgress(
       store,

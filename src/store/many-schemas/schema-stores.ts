@@ -77,23 +77,12 @@ export function schemaStores(parts: SchemaStoresParts): SchemaStores {
     }
   }
 
-  /** A replay's format may give no tenant. Such a message only belongs elsewhere if its schema exists. */
-  async function holds(schema: string, message: SchemaSubject): Promise<boolean> {
-    const named = schemaIfAny(message);
-    if (named === undefined) return message.tenant === "";
-    return named === schema || (message.tenant === "" && !(await all.has(named)));
-  }
-
   const all: SchemaStores = {
     driver,
     home,
     pattern,
     storeOf(schema) {
-      const store = stores.get(schema) ?? {
-        ...storeOf(schema),
-        holds: (message) => holds(schema, message),
-        schemaFor: schemaIfAny,
-      };
+      const store = stores.get(schema) ?? { ...storeOf(schema), schemaFor: schemaIfAny };
       if (known.has(schema)) stores.set(schema, store);
       return store;
     },

@@ -33,8 +33,8 @@ case when t.requested_at >= ${cut} then t.requested_at
                    (select max(q.decided_at) filter (where q.decided_at >= ${cut}) from inbox.quarantine q where q.digest = t.digest)) end`;
 
 /** Effects that are older than their window, with their attempts and keys. There are none if the window has no end. */
-export async function oldEffects(store: StoreCore, givenMs?: number): Promise<CleanupJob> {
-  const windowMs = givenMs ?? (await effectsWindow(store));
+export async function oldEffects(store: StoreCore): Promise<CleanupJob> {
+  const windowMs = await effectsWindow(store);
   if (windowMs === undefined) return { ranges: [], delete: () => Promise.resolve(0) };
   const before = await onlyValue<string>(query(store, cutSql, [windowMs]));
   return oldStretches(store, { name: "effect", key: "digest", since, deleteSql }, before);

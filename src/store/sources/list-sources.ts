@@ -60,22 +60,16 @@ select s.consumer, s.source, s.since, s.caught_up_at as "caughtUpAt", s.kept_ms:
             then json_build_object('from', floor(extract(epoch from lower(s.lost)) * 1000),
                                    'to', ceil(extract(epoch from upper(s.lost)) * 1000)) end as lost
   from inbox.source s
- where $1::text is null or s.consumer = $1::text
  order by s.consumer, s.source`;
 
-/** The sources of all consumers, or of one. */
-export async function listSources(store: StoreCore, consumer?: string): Promise<readonly SourceRow[]> {
-  const rows = await query<SourceRow>(store, listSql, [consumer]);
-  const backlogs = await listBacklogs(store, consumer === undefined ? undefined : [consumer]);
+/** The sources of all consumers. */
+export async function listSources(store: StoreCore): Promise<readonly SourceRow[]> {
+  const rows = await query<SourceRow>(store, listSql);
+  const backlogs = await listBacklogs(store);
   const sources = rows.map((row): SourceRow => {
     const backlog = backlogs.find((one) => one.consumer === row.consumer && one.source === row.source);
     if (backlog === undefined) return row;
-    const { messages } = backlog;
-    return {
-      ...row,
-      state: stateWith(backlog, row.state),
-      ...(messages !== undefined && { backlog: messages }),
-    };
+    return { ...row, state: stateWith(backlog, row.state), backlog: backlog.messages };
   });
   return excuseResumed(store, sources);
 }

@@ -3,11 +3,6 @@ import { queryByIndex, type StoreCore } from "../connection.ts";
 const ageOf = (outcome: string): string =>
   `(extract(epoch from statement_timestamp() - max(t.last_at) filter (where t.outcome = '${outcome}')) * 1000)::float8 as ${outcome}`;
 
-/** By `tally_pkey`. */
-const ofConsumerSql = `
-select ${ageOf("applied")}, ${ageOf("ignored")} from inbox.tally t
- where t.minute > statement_timestamp() - interval '11 minutes' and t.consumer = $1::text`;
-
 /** By `route_tally_pkey`. */
 const ofRouteSql = `
 select ${ageOf("applied")}, ${ageOf("ignored")} from inbox.route_tally t
@@ -19,13 +14,11 @@ type Ages = Readonly<Record<"applied" | "ignored", number | undefined>>;
 const sameMessageMs = 50;
 
 /**
- * Reads how many milliseconds ago any process applied a message of the consumer, or of the route that stores under `source`.
+ * Reads how many milliseconds ago any process applied a message of the route that stores under `source`.
  * Resolves with `Infinity` if none was applied lately, or if no handler took the last one.
  */
-export async function lastAppliedMs(store: StoreCore, consumer: string, source?: string): Promise<number> {
-  const [row] = await (source === undefined
-    ? queryByIndex<Ages>(store, ofConsumerSql, [consumer])
-    : queryByIndex<Ages>(store, ofRouteSql, [consumer, source]));
+export async function lastAppliedMs(store: StoreCore, consumer: string, source: string): Promise<number> {
+  const [row] = await queryByIndex<Ages>(store, ofRouteSql, [consumer, source]);
   const { applied = Infinity, ignored = Infinity } = row!;
   return applied + sameMessageMs < ignored ? applied : Infinity;
 }

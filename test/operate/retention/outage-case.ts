@@ -44,7 +44,7 @@ export async function outageCase(t: TestContext) {
     /** Resolves when the source has caught up, later than `after`. */
     async untilCaughtUp(after?: Date): Promise<Date> {
       for (;;) {
-        const sources = await listSources(store, "accounting");
+        const sources = (await listSources(store)).filter(({ consumer }) => consumer === "accounting");
         const source = sources.find((one) => one.source !== "");
         const at = source?.caughtUpAt;
         if (source?.state === "progressing" && at !== undefined && (after === undefined || at > after))

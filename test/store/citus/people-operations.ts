@@ -108,7 +108,6 @@ export const peopleOperations: Operations = {
     return [
       (await admin.routes()).map((row) => [row.refused, row.refusing]),
       await failingRoutes(store, consumer),
-      await lastAppliedMs(store, "unknown"),
       await lastAppliedMs(store, consumer, "unknown"),
       await readApplied(store, consumer),
       (await admin.routes()).map((row) => row.quarantined),

@@ -2,7 +2,7 @@ import { ignore, PermanentError } from "../../../src/errors.ts";
 import { checkEffect } from "../../../src/outbox/check-effect.ts";
 import type { DeadLetter } from "../../../src/store/quarantine/request-letter.ts";
 import { groupHistory } from "../../../src/store/quarantine/group-history.ts";
-import { changeRoutes, nextSources } from "../../../src/store/queue/routes.ts";
+import { nextSources } from "../../../src/store/queue/routes.ts";
 import { readSources } from "../../../src/store/queue/read-bodies.ts";
 import { findTenantIds } from "../../../src/store/replay/find-tenant-ids.ts";
 import { recallSpared } from "../../../src/store/queue/spared.ts";
@@ -69,7 +69,6 @@ export const routeOperations: Operations = {
     await pool.query("update parked_key set due_at = now() where queue = $1", [consumer]);
     return nextSources(store, consumer);
   },
-  "mention sources": ({ store }) => changeRoutes(store, consumer, { change: "mention", sources: ["a", "c"] }),
   "list the sources of stored messages": async ({ inboxWith, store }) => {
     await inboxWith({ consumer: "listed", route: "a" }).accept({ producer: "shop", id: "a", payload: "1" });
     await readSources(store, { consumer: "listed" });
