@@ -120,6 +120,12 @@ export function besidePool(store: StoreCore): { readonly store: StoreCore; close
   return { store: { ...store, driver, connect }, close };
 }
 
+/** Turns the error of a table that the role may not read into no rows. Throws any other error. */
+export function noneIfForbidden(error: unknown): never[] {
+  if (hasCode(error, "42501")) return [];
+  throw error;
+}
+
 /** The only value of a statement's only row; `undefined` without a row. */
 export async function onlyValue<Value>(rows: Promise<readonly unknown[]>): Promise<Value> {
   const [row] = await rows;

@@ -67,6 +67,13 @@ export type ReadRow<Outcome = HistoryOutcome> = Omit<HistoryRow<Outcome>, "route
  */
 export type Unreadable = "key-missing" | "damaged" | "gone";
 
+/** Says why a body did not decrypt. Throws any other error. */
+export function unreadableBy(error: unknown): Unreadable {
+  if (hasCode(error, "payload-key-missing")) return "key-missing";
+  if (hasCode(error, "payload-damaged")) return "damaged";
+  throw error;
+}
+
 /** A row, and the way to its body. */
 export interface HistoryEntry<Outcome = HistoryOutcome> {
   readonly row: HistoryRow<Outcome>;
@@ -133,9 +140,7 @@ export function historyEntry<Outcome>(
           storedBody({ ...stored, headers: stored.headers }),
         );
       } catch (error) {
-        if (hasCode(error, "payload-key-missing")) return "key-missing";
-        if (hasCode(error, "payload-damaged")) return "damaged";
-        throw error;
+        return unreadableBy(error);
       }
     },
   };

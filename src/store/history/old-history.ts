@@ -1,6 +1,6 @@
-import { hasCode, invalidOption } from "../../errors.ts";
+import { invalidOption } from "../../errors.ts";
 import { showDuration } from "../../util/duration.ts";
-import { query, queryWithoutSort, type StoreCore } from "../connection.ts";
+import { noneIfForbidden, query, queryWithoutSort, type StoreCore } from "../connection.ts";
 import type { CleanupJob } from "../retention/delete-part.ts";
 
 const oldSql = `
@@ -43,15 +43,12 @@ export async function refuseBelowHistory(
   consumer: string,
   windowMs: number,
 ): Promise<void> {
+  // A role with rights on only some tables can set windows as before.
   const [longer] = await queryWithoutSort<{ readonly route: string; readonly historyMs: number }>(
     store,
     longerSql,
     [consumer, windowMs],
-  ).catch((error: unknown) => {
-    // A role with rights on only some tables can set windows as before.
-    if (hasCode(error, "42501")) return [];
-    throw error;
-  });
+  ).catch(noneIfForbidden);
   if (longer === undefined) return;
   throw invalidOption(
     `The route ${longer.route} keeps its history for ${showDuration(longer.historyMs)}, so its ids must be kept as long. Shorten its option history first.`,

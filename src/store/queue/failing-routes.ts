@@ -1,6 +1,5 @@
-import { hasCode } from "../../errors.ts";
 import { textArray } from "../array.ts";
-import { queryByIndex, type StoreCore } from "../connection.ts";
+import { noneIfForbidden, queryByIndex, type StoreCore } from "../connection.ts";
 import { readRouteNames } from "./route-names.ts";
 
 /**
@@ -34,15 +33,12 @@ select distinct n.route
 export async function failingRoutes(store: StoreCore, consumer: string): Promise<readonly string[]> {
   const names = (await readRouteNames(store)).all.filter((name) => name.consumer === consumer);
   if (names.length === 0) return [];
+  // A role with rights on only some tables still sees that the consumer is failing.
   const rows = await queryByIndex<{ readonly route: string }>(store, failingSql, [
     consumer,
     textArray(names.map(({ source }) => source)),
     textArray(names.map(({ route }) => route)),
-  ]).catch((error: unknown) => {
-    // A role with rights on only some tables still sees that the consumer is failing.
-    if (hasCode(error, "42501")) return [];
-    throw error;
-  });
+  ]).catch(noneIfForbidden);
   return rows.map(({ route }) => route);
 }
 

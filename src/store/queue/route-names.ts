@@ -1,6 +1,5 @@
-import { hasCode } from "../../errors.ts";
 import { nullableNumberArray, textArray } from "../array.ts";
-import { query, queryCommitted, type StoreCore } from "../connection.ts";
+import { noneIfForbidden, query, queryCommitted, type StoreCore } from "../connection.ts";
 import { comparable } from "../safe-text.ts";
 
 /** Says which route handles the messages that a consumer stores under a name. */
@@ -56,11 +55,8 @@ const readSql =
 /** Reads the routes that processes have reported. Those of the store's own consumer come from its module instead. */
 export async function readRouteNames(store: StoreCore): Promise<RouteNames> {
   const { routes: own = [] } = store;
-  const stored = await query<RouteName>(store, readSql).catch((error: unknown) => {
-    // A role with rights on only some tables still sees the messages.
-    if (hasCode(error, "42501")) return [];
-    throw error;
-  });
+  // A role with rights on only some tables still sees the messages.
+  const stored = await query<RouteName>(store, readSql).catch(noneIfForbidden);
   return new RouteNames([...own, ...stored.filter(({ consumer }) => consumer !== own[0]?.consumer)]);
 }
 

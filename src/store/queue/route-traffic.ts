@@ -1,8 +1,7 @@
-import { hasCode } from "../../errors.ts";
 import { isStray, type RefusalReason } from "../../message/refusal-reason.ts";
 import { groupBy } from "../../util/group-by.ts";
 import { textArray } from "../array.ts";
-import { queryByIndex, type StoreCore } from "../connection.ts";
+import { noneIfForbidden, queryByIndex, type StoreCore } from "../connection.ts";
 import { stuckAfterMs } from "../stuck/stuck.ts";
 import { readRouteNames, type RouteName } from "./route-names.ts";
 
@@ -108,11 +107,8 @@ export async function trafficOf(
     textArray(names.map(({ consumer }) => consumer)),
     textArray(names.map(({ source }) => source)),
   ];
-  const rows = await queryByIndex<Row>(store, trafficSql(), values).catch((error: unknown) => {
-    // A role with rights on only some tables still sees what waits.
-    if (hasCode(error, "42501")) return [];
-    throw error;
-  });
+  // A role with rights on only some tables still sees what waits.
+  const rows = await queryByIndex<Row>(store, trafficSql(), values).catch(noneIfForbidden);
   const bySource = groupBy(rows, ({ consumer, source }) => `${consumer}\0${source}`);
   return [...groupBy(names, ({ consumer, route }) => `${consumer}\0${route}`).values()].map((own) => {
     const { consumer, route } = own[0]!;

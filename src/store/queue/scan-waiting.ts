@@ -1,7 +1,6 @@
-import { hasCode } from "../../errors.ts";
 import { numberArray, textArray } from "../array.ts";
 import { query, queryByIndex, type StoreCore, type StoreFacts } from "../connection.ts";
-import type { Unreadable } from "../history/history-row.ts";
+import { unreadableBy, type Unreadable } from "../history/history-row.ts";
 import { storedBody, type Body, type BodyRow } from "../sealer.ts";
 import {
   bundledSql,
@@ -136,8 +135,6 @@ export async function openStored(
   try {
     return await sealer.open({ consumer: queueOf(row)!, digest: row.digest, identity }, storedBody(row));
   } catch (error) {
-    if (hasCode(error, "payload-key-missing")) return "key-missing";
-    if (hasCode(error, "payload-damaged")) return "damaged";
-    throw error;
+    return unreadableBy(error);
   }
 }

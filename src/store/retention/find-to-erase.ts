@@ -1,4 +1,3 @@
-import { hasCode } from "../../errors.ts";
 import { storableKey } from "../../message/check-message.ts";
 import { scopeIn } from "../../message/id-scope.ts";
 import { identityDigest } from "../../message/identity.ts";
@@ -8,7 +7,7 @@ import { textArray } from "../array.ts";
 import type { InHand } from "../built-work.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
 import { effectHistorySources, scanHistory } from "../history/find-history.ts";
-import type { HistoryEntry, Unreadable } from "../history/history-row.ts";
+import { unreadableBy, type HistoryEntry, type Unreadable } from "../history/history-row.ts";
 import { comparable } from "../safe-text.ts";
 import { storedBody, type Body, type BodyRow } from "../sealer.ts";
 import { among, hexOf } from "./erase.ts";
@@ -292,8 +291,6 @@ async function bodyOf({ sealer }: StoreCore, row: Row): Promise<Body | Unreadabl
     if (row.headers !== undefined) return await sealer.open(owner, stored);
     return { payload: await sealer.openPayload(owner, stored), headers: {} };
   } catch (error) {
-    if (hasCode(error, "payload-key-missing")) return "key-missing";
-    if (hasCode(error, "payload-damaged")) return "damaged";
-    throw error;
+    return unreadableBy(error);
   }
 }
