@@ -10,7 +10,7 @@ import { table, type Row } from "./table.ts";
 import { link, type Visit } from "./visit.ts";
 import { withIgnored } from "./with-ignored.ts";
 
-/** A line for each route of a consumer, with its traffic and links to what waits there. Nothing unless the consumer is declared. */
+/** A line for each route of a consumer, with its traffic and links to what waits there. Nothing until a route of the consumer has run. */
 export async function routeTable(visit: Visit, consumer: string, current?: string): Promise<Html | false> {
   const routes = await routeStatus(visit.store, { consumer, most: mostCounted + 1 });
   const states = routes.length > 0 ? await visit.admin.consumers() : [];

@@ -69,7 +69,7 @@ export type WaitsFor = "worker" | "slot" | "schedule" | "key" | "decision" | "ra
 /** Everything that is known of one message or effect, as of one moment. Times are the database's. */
 export interface Explanation extends Traces {
   /**
-   * The route in which the message waits, or was last handled. Missing unless the consumer is declared. Only the history keeps the route of a
+   * The route in which the message waits, or was last handled. Missing until a route of the consumer has run. Only the history keeps the route of a
    * message that was applied at its first attempt.
    */
   readonly route?: string | undefined;

@@ -68,14 +68,14 @@ test("refuses options of a run that break their rules", async () => {
     (await open(options, route)).route("events").run(() => source);
   for (const [opening, text] of [
     [() => run({}, { mode: "later" }), /mode must be one of inline, store-first; got "later"/],
-    [() => run({}, { maxInHand: -1 }), /maxInHand must be a whole/],
+    [() => run({}, { maxInHand: -1 }), /maxInHand must be a number that is not negative/],
     [
       () => run({}, { kept: "40d" }),
       /kept must be a function, such as async \(\) => kafkaFacts\(topic, config\)/,
     ],
     [() => run({ workerLeaseMs: 5 }), /workerLeaseMs must be a whole/],
     [() => run({ stopTimeoutMs: -1 }), /stopTimeoutMs must be a whole/],
-    [() => run({ stalledAfterMs: "1m" }), /stalledAfterMs must be a whole/],
+    [() => run({ stalledAfterMs: "1m" }), /stalledAfterMs must be a number that is not negative/],
   ] as const)
     await assert.rejects(opening, refused(text), String(text));
 });

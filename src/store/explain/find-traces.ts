@@ -29,7 +29,7 @@ export interface AttemptRow {
   readonly handlerVersion: string | undefined;
   /** The name under which the route of the message stores messages. */
   readonly source?: string | undefined;
-  /** The route whose handler failed. Missing unless the consumer is declared. */
+  /** The route whose handler failed. Missing until a route of the consumer has run. */
   readonly route?: string | undefined;
   /** The status with which the destination answered. */
   readonly status: number | undefined;

@@ -27,7 +27,7 @@ export interface QuarantineGroup {
   readonly consumer: string | undefined;
   /** The destination's name. `undefined` for messages. */
   readonly destination: string | undefined;
-  /** The routes of its entries. Missing unless the consumer is declared. */
+  /** The routes of its entries. Missing until a route of the consumer has run. */
   readonly routes?: readonly string[] | undefined;
   /** Set if `routes` comes from only some of its entries, because there are very many. */
   readonly mayHaveOthers?: boolean | undefined;

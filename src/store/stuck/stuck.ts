@@ -34,7 +34,7 @@ export interface Stuck {
   readonly consumer: string | undefined;
   /** The destination's name. `undefined` for messages. */
   readonly destination: string | undefined;
-  /** The routes of the messages. Missing unless the consumer is declared, and with `reader`. */
+  /** The routes of the messages. Missing until a route of the consumer has run, and with `reader`. */
   readonly routes?: readonly string[] | undefined;
   /**
    * `attempt`: they keep failing, and are tried again. `sender`: they failed, and their sender must deliver them again.

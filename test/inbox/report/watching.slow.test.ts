@@ -81,7 +81,7 @@ test("a run logs its start, its end and each duplicate for whoever wants to know
   await inbox.run(listSource([message("m1"), message("m2")]), recordEffect).finished;
   assert.deepEqual(logged, [
     'info: The run of list for consumer "accounting" starts.',
-    'debug: Consumer "accounting" skipped the duplicate "m1".',
+    'debug: Consumer "accounting" skipped the duplicate "m1". [route events]',
     'info: The run of list for consumer "accounting" has ended.',
   ]);
 });
@@ -97,11 +97,11 @@ test("a conflict and a failure are logged whichever way the message came", async
   assert.equal(logged.length, 2);
   assert.match(
     logged[0]!,
-    /^warn: Consumer "accounting" failed on message "one": typo in my handler \(at \/.*watching\.slow\.test\.m?[jt]s:\d+:\d+\)$/,
+    /^warn: Consumer "accounting" failed on message "one": typo in my handler \(at \/.*watching\.slow\.test\.m?[jt]s:\d+:\d+\) \[route events\]$/,
   );
   assert.match(
     logged[1]!,
-    /^error: Consumer "accounting" put message "two" into quarantine: .*another payload.*\. See: npx --no-install inbox quarantine list --groups --schema \w+$/,
+    /^error: Consumer "accounting" put message "two" into quarantine: .*another payload.*\. See: npx --no-install inbox quarantine list --groups --schema \w+ \[route events\]$/,
   );
 });
 
@@ -219,8 +219,14 @@ test("the log says once that a consumer fails, and once that messages are applie
   for (const id of ids) await inbox.process(message(id), handler);
   const states = logged.filter((line) => line.includes("failing"));
   assert.equal(states.length, 2);
-  assert.match(states[0]!, /^error: Consumer "accounting" is failing: .* Last error: no rate$/);
-  assert.equal(states[1], 'warn: Consumer "accounting" is no longer failing: messages are applied again.');
+  assert.match(
+    states[0]!,
+    /^error: Consumer "accounting" is failing: .* Last error: no rate \[route events\]$/,
+  );
+  assert.equal(
+    states[1],
+    'warn: Consumer "accounting" is no longer failing: messages are applied again. [route events]',
+  );
 });
 
 test("the health of a run that ended with an error says which", async (t) => {

@@ -37,7 +37,7 @@ test("a take does not read the whole line behind a key", async (t) => {
   await openSlots(store, ["accounting"]);
   await pool.query("update waiting set state = 'behind', holds_key = true");
   await pool.query("select park_keys(array[min(position)]) from waiting");
-  for (const sources of [null, [""]]) {
+  for (const sources of [null, ["events"]]) {
     const { taken, read } = await costOfTake(pool, sources);
     assert.equal(taken, 100);
     assert.ok(read < 5_000, `${read} rows were read`);
