@@ -205,8 +205,7 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
       const opened = await own.open();
       const workers = [...opened.routes.values()].map((route) => route.work.bind(route));
       const relay = await own.forCalls();
-      const relays = relay === undefined ? [] : [relay];
-      return runDueWith({ ...options, workers, relays }, (store) => recordRetention(opened, store));
+      return runDueWith({ ...options, workers, relay }, (store) => recordRetention(opened, store));
     },
     route(name) {
       const route = routes.get(name);

@@ -1,32 +1,10 @@
 import { InboxError } from "../errors.ts";
 import type { Log } from "../observe/log.ts";
-import { aWholeNumber, checkValues } from "../util/options/option-rules.ts";
+import { aWholeNumber } from "../util/options/option-rules.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { longestTimerMs } from "../util/back-off.ts";
 import { within } from "../util/within.ts";
 import { TimeBudget } from "./time-budget.ts";
-
-/** Makes a worker or a relay do what is due, and end. See docs/advanced/serverless.md. */
-export interface OnceOptions {
-  /**
-   * Whether to do what is due now, and then end. It does not wait for a delay, a retry, a pause, or work that another process
-   * has. Default false.
-   */
-  readonly once?: boolean | undefined;
-  /** With `once`: it has ended after so many milliseconds at the latest. Default 60,000. */
-  readonly timeLimitMs?: number | undefined;
-  /**
-   * With `once`: how often your schedule makes this call, in milliseconds. `inbox doctor` expects the next call by then. Default
-   * 60,000.
-   */
-  readonly everyMs?: number | undefined;
-}
-
-/** An option of `work` and `start`: the call that they are part of. `Symbol.for`, because a bundle may have two copies of this file. */
-export const ofCall: unique symbol = Symbol.for("transactional-inbox.scheduled-call");
-
-/** What `runDue` and the command line give to their workers and relays. */
-export type CallPart = OnceOptions & { readonly [ofCall]?: ScheduledCall };
 
 /** Tells someone about new problems. */
 interface ProblemLook {
@@ -54,7 +32,9 @@ export interface ScheduledCallParts {
 const closingShare = 0.2;
 const longestClosingMs = 3_000;
 const lookEveryMs = 10;
-const aTime = aWholeNumber(100, 86_400_000);
+
+/** The rule of `timeLimitMs` and `everyMs`. */
+export const aCallTime = aWholeNumber(100, 86_400_000);
 
 /** One call that does what is due: its time, and what its workers and relays have found. */
 export class ScheduledCall {
@@ -82,18 +62,6 @@ export class ScheduledCall {
     this.effects = new TimeBudget(timeLimitMs - this.closingMs);
   }
 
-  /** Checks the options of a call. Throws `invalid-option`. */
-  static timesOf({ timeLimitMs = 60_000, everyMs = 60_000 }: OnceOptions): ScheduledCallParts {
-    checkValues("", { timeLimitMs, everyMs }, { timeLimitMs: aTime, everyMs: aTime });
-    return { timeLimitMs, everyMs };
-  }
-
-  /** The call that a worker or a relay with these options belongs to. `undefined` without `once`. */
-  static of(options: CallPart): ScheduledCall | undefined {
-    if (options.once !== true) return undefined;
-    return options[ofCall] ?? new ScheduledCall(ScheduledCall.timesOf(options));
-  }
-
   /** Notes a schema that is served, and who is to be told about its problems. */
   served({ store, log, alarm }: Served): void {
     if (alarm !== undefined) this.#alarms.set(store, alarm);
@@ -113,13 +81,6 @@ export class ScheduledCall {
       "store-unavailable",
       `The call did not end within ${this.#given.timeLimitMs} ms: the database did not answer, or the process was frozen. The next call does the rest.`,
     );
-  }
-
-  /** The same for a worker or a relay. If it is the whole call, this also tells about new problems. */
-  async run<Result>(options: CallPart, work: Promise<Result>): Promise<Result> {
-    const result = await this.inTime(work);
-    if (options[ofCall] === undefined) await this.alert();
-    return result;
   }
 
   /** Tells about new problems, because no timer will. After a call without work, only if no process has just looked. */

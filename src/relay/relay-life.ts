@@ -1,15 +1,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore, invalidOption } from "../errors.ts";
-import { ScheduledCall, type OnceOptions } from "../queue/scheduled-call.ts";
+import type { ScheduledCall } from "../queue/scheduled-call.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { lastPosition, waits } from "../store/queue/waits.ts";
 import type { Store } from "../store/store.ts";
 
 /** How long a relay runs. */
-export interface RelayStartOptions extends OnceOptions {
+export interface RelayStartOptions {
+  /** The scheduled call that it is part of. It then sends what is due now, and ends. */
+  readonly call?: ScheduledCall | undefined;
   /**
    * Whether to stop when every effect that is requested by now is sent, expired or waits for a decision. `start` then resolves
-   * after the stop. It waits for retries, delays and a destination that is down, so use `once` in a scheduled function. Default:
+   * after the stop. It waits for retries, delays and a destination that is down, so use `call` in a scheduled function. Default:
    * run until `stop` is called.
    */
   readonly untilDrained?: boolean | undefined;
@@ -19,7 +21,7 @@ export interface RelayStartOptions extends OnceOptions {
 export interface RelayLife extends AsyncDisposable {
   /**
    * Rejects if the database is unavailable. You may then call it again. Rejects with `invalid-option` once the relay has run and stopped.
-   * With `once`, it resolves when nothing more is due, and you may call it any number of times.
+   * With `call`, it resolves when nothing more is due, and you may call it any number of times.
    */
   start(options?: RelayStartOptions): Promise<void>;
   /** Takes nothing more, waits for running calls, records their results, and gives back the rest. May be called twice. */
@@ -44,14 +46,12 @@ export function relayLife(parts: RelayLifeParts): RelayLife {
   let started: Promise<void> | undefined;
   let stopped: Promise<void> | undefined;
 
-  /** The running calls with `once`. */
+  /** The scheduled calls that are running. */
   const calls = new Map<AbortController, Promise<void>>();
 
-  function once(call: ScheduledCall, options: OnceOptions): Promise<void> {
-    if (started !== undefined)
-      throw invalidOption("This relay is running, so it already sends what is due. Leave out once.");
+  function once(call: ScheduledCall): Promise<void> {
     const stopping = new AbortController();
-    const sent = call.run(options, parts.once(call, stopping.signal)).finally(() => {
+    const sent = call.inTime(parts.once(call, stopping.signal)).finally(() => {
       stopping.abort();
       calls.delete(stopping);
     });
@@ -76,8 +76,7 @@ export function relayLife(parts: RelayLifeParts): RelayLife {
   return {
     async start(options = {}) {
       if (stopped !== undefined) throw invalidOption("This relay was stopped, and cannot start again.");
-      const call = ScheduledCall.of(options);
-      if (call !== undefined) return once(call, options);
+      if (options.call !== undefined) return once(options.call);
       await (started ??= parts.start().catch((error: unknown) => {
         started = undefined;
         stopped = undefined;

@@ -35,7 +35,7 @@ export interface RelayOnceParts {
   readonly loggerOf?: (schema: string) => RelayOptions["logger"];
 }
 
-/** One call of `start` with `once`. */
+/** One call of `start` with `call`. */
 interface Sending {
   readonly call: ScheduledCall;
   readonly stopping: AbortSignal;
@@ -70,11 +70,6 @@ export class RelayOnce {
     const { relays = [], unopened } = this.#last ?? {};
     const sums = Object.entries(sumHealths(relays.map((relay) => relay.health())));
     return Object.fromEntries(sums.map(([name, sum]) => [name, withProblem(sum, unopened?.get(name))]));
-  }
-
-  /** Call it when the relay starts for good, and has a health of its own. */
-  forget(): void {
-    this.#last = undefined;
   }
 
   /** Rejects if a schema is away, after the other schemas are served. */

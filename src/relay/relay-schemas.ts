@@ -95,7 +95,6 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
   }
 
   async function start(): Promise<void> {
-    calls.forget();
     await stores.list();
     polling = poller.run();
     stopListening = onRequest((schema, destination) => {

@@ -13,6 +13,7 @@ import { inTransaction, testOutbox } from "../outbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { inTime } from "../support/wait.ts";
 import { effect, startRelay, until } from "./support.ts";
+import { scheduledCall } from "../support/scheduled-call.ts";
 
 const hourMs = 3_600_000;
 
@@ -262,7 +263,7 @@ test("a scheduled call waits for a limit of a second, and ends at a limit of an 
   for (const _ of [1, 2]) {
     await inTime(
       "the call ends",
-      createRelay({ store, destinations }).start({ once: true, timeLimitMs: hourMs }),
+      createRelay({ store, destinations }).start({ call: scheduledCall(hourMs) }),
     );
     assert.deepEqual(
       [second, tenant, hour].map(({ calls }) => calls.length),
@@ -283,7 +284,7 @@ test("a scheduled call waits for a tenant's turn, also if its slot is given back
   const rate = { max: undefined, maxPerTenant: 1, perMs: 1_000 };
   await ration(store, { destination: "there", rate }, [{ name: `${store.schema}/`, count: 1 }]);
   const relay = createRelay({ store, destinations: { there: { deliver, rateLimit: rate } } });
-  await inTime("the call ends", relay.start({ once: true, timeLimitMs: hourMs }));
+  await inTime("the call ends", relay.start({ call: scheduledCall(hourMs) }));
   assert.equal(calls.length, 1);
 });
 

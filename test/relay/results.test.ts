@@ -9,6 +9,7 @@ import type { DeclaredResult } from "../../src/relay/result.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { keepLog } from "../support/log.ts";
 import { effect } from "./support.ts";
+import { scheduledCall } from "../support/scheduled-call.ts";
 
 const failure = { data: null, error: { message: "The key re_secret is wrong." } };
 const values: Readonly<Record<string, () => unknown>> = {
@@ -42,7 +43,7 @@ for (const [form, there] of Object.entries(forms))
     await place.commit((client) => place.outbox.sendAll(client, effects));
     const { logger, logged: lines } = keepLog();
     const options = { store: place.store, destinations: { there }, logger };
-    await createRelay(options).start({ once: true });
+    await createRelay(options).start({ call: scheduledCall() });
     assert.deepEqual([...new Set(await place.attempts())].sort(), [
       "answer: sent",
       "client: ambiguous",

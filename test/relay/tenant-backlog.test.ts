@@ -7,6 +7,7 @@ import { RateLimiter } from "../../src/relay/rate-limiter.ts";
 import { holdBack } from "../../src/store/effects/tenant-lines.ts";
 import { bundle, testOutbox } from "../outbox/support.ts";
 import { effect, openDestination, takeEffects } from "./support.ts";
+import { scheduledCall } from "../support/scheduled-call.ts";
 
 /** Requests so many effects for each tenant, one tenant after another. With one key, they are in one slot. */
 async function backlogs(t: TestContext, counts: Readonly<Record<string, number>>, keys = 1) {
@@ -112,6 +113,6 @@ test("a scheduled call continues a line that an earlier call has left postponed"
     store,
     destinations: { there: { deliver, rateLimit: { maxPerTenant: 100 } } },
   });
-  await relay.start({ once: true, timeLimitMs: 3_600_000 });
+  await relay.start({ call: scheduledCall(3_600_000) });
   assert.deepEqual(ids, ["busy/0", "busy/1", "busy/2", "busy/3", "busy/4"]);
 });

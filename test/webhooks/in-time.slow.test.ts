@@ -8,6 +8,7 @@ import { testInbox } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { gate, until } from "../support/wait.ts";
 import { record, testReceiver } from "./support.ts";
+import { scheduledCall } from "../support/scheduled-call.ts";
 
 const github = { identity: "github", verify: false, storeAfterMs: 100 } as const;
 
@@ -113,7 +114,7 @@ test("a webhook that waits at a stop is stored, and the next process applies it"
   open();
   await first;
   assert.deepEqual([await effects(), await createAdmin({ store }).countWaiting()], [once("a"), 1]);
-  await testReceiver({ inboxWith }, { ...github, handler }).work({ once: true }).finished;
+  await testReceiver({ inboxWith }, { ...github, handler }).work({ call: scheduledCall() }).finished;
   assert.deepEqual(await effects(), once("a", "b"));
 });
 

@@ -2,8 +2,8 @@ import { invalidOption } from "../../errors.ts";
 import { CallCleanup, type BeforeCleanup } from "../../inbox/maintenance/call-cleanup.ts";
 import { OutcomeCounter, type OutcomeCounts } from "../../inbox/report/outcome-counts.ts";
 import type { Work, WorkOptions } from "../../inbox/run/work.ts";
-import { aWholeNumber, required, type OptionRules } from "../../util/options/option-rules.ts";
-import { ofCall, ScheduledCall, type CallPart } from "../../queue/scheduled-call.ts";
+import { required, type OptionRules } from "../../util/options/option-rules.ts";
+import { aCallTime, ScheduledCall } from "../../queue/scheduled-call.ts";
 import type { Relay } from "../../relay/create-relay.ts";
 
 /** How much time a call of `runDue` has. */
@@ -32,16 +32,14 @@ export interface RunDueOptions {
   readonly everyMs?: number | undefined;
 }
 
-const aTime = aWholeNumber(100, 86_400_000);
-
 /** The rules of `RunDueOptions`. */
 export const runDueRules: OptionRules<RunDueOptions> = {
   timeLimitMs: required((value, field) => {
     if (value === undefined)
       throw invalidOption("runDue needs timeLimitMs: a few seconds less than your platform allows.");
-    aTime(value, field);
+    aCallTime(value, field);
   }),
-  everyMs: aTime,
+  everyMs: aCallTime,
 };
 
 /** What a call of `runDue` serves. */
@@ -49,7 +47,7 @@ interface DueParts extends RunDueOptions {
   /** For each route, the function that starts its worker. */
   readonly workers: readonly ((options: WorkOptions) => Work)[];
   /** The consumer's relay, if it has destinations. */
-  readonly relays: readonly Relay[];
+  readonly relay: Relay | undefined;
 }
 
 /** What a call of `runDue` did. */
@@ -75,21 +73,16 @@ const finalOutcomes = ["applied", "duplicate", "superseded", "conflict", "reject
 
 /** Handles the messages and sends the effects that are due, and cleans up. */
 export async function runDueWith(parts: DueParts, beforeCleanup: BeforeCleanup): Promise<DueReport> {
-  const { workers, relays } = parts;
+  const { workers, relay, timeLimitMs, everyMs = 60_000 } = parts;
   const startedAt = performance.now();
-  const call = new ScheduledCall({
-    ...ScheduledCall.timesOf(parts),
-    onServed: (store, log) => cleanup.add(store, log),
-  });
+  const call = new ScheduledCall({ timeLimitMs, everyMs, onServed: (store, log) => cleanup.add(store, log) });
   const cleanup: CallCleanup = new CallCleanup(call.messages.leftMs, beforeCleanup);
-  const once: CallPart & WorkOptions = { once: true, [ofCall]: call };
-  const starts = workers.map((start) => () => start(once));
   const outcomes = new OutcomeCounter();
   const errors: unknown[] = [];
   const fail = (error: unknown): void => void errors.push(error);
 
-  async function work(start: () => Work): Promise<void> {
-    const worker = start();
+  async function work(start: (options: WorkOptions) => Work): Promise<void> {
+    const worker = start({ call });
     await worker.finished.finally(() => outcomes.addAll(worker.stats().outcomes));
   }
 
@@ -102,12 +95,12 @@ export async function runDueWith(parts: DueParts, beforeCleanup: BeforeCleanup):
   async function workAll(): Promise<void> {
     let before = settled();
     call.messages.forgetDue();
-    await Promise.all(starts.map((start) => work(start).catch(fail)));
-    let mayBeMore = starts.length > 1 && (settled() > before || call.messages.dueInMs === 0);
+    await Promise.all(workers.map((start) => work(start).catch(fail)));
+    let mayBeMore = workers.length > 1 && (settled() > before || call.messages.dueInMs === 0);
     while (mayBeMore && errors.length === 0 && !call.messages.isUsedUp()) {
       before = settled();
       call.messages.forgetDue();
-      for (const start of starts) {
+      for (const start of workers) {
         if (call.messages.isUsedUp()) call.messages.noteDue(0);
         else await work(start).catch(fail);
       }
@@ -124,13 +117,10 @@ export async function runDueWith(parts: DueParts, beforeCleanup: BeforeCleanup):
     }
     const before = { applied: outcomes.counts().applied, sent: call.attempts.sent };
     if (due.effects) call.effects.forgetDue();
-    await Promise.all([
-      due.messages && workAll(),
-      ...(due.effects ? relays : []).map((relay) => relay.start(once).catch(fail)),
-    ]);
+    await Promise.all([due.messages && workAll(), due.effects && relay?.start({ call }).catch(fail)]);
     due = {
-      messages: starts.length > 0 && call.attempts.sent > before.sent,
-      effects: relays.length > 0 && outcomes.counts().applied > before.applied,
+      messages: workers.length > 0 && call.attempts.sent > before.sent,
+      effects: relay !== undefined && outcomes.counts().applied > before.applied,
     };
   }
   await Promise.all([call.inTime(cleanup.finished()).catch(fail), call.alert()]);

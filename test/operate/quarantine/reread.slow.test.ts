@@ -15,6 +15,7 @@ import { testPool } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
 import { ann, codeOf, consumer, testStore } from "./support.ts";
 import { TestRoute } from "../../support/route.ts";
+import { scheduledCall } from "../../support/scheduled-call.ts";
 
 async function shop(t: TestContext, options: Pick<PostgresOptions, "payloadKeys"> = {}) {
   const made = await testStore(t, options);
@@ -220,7 +221,7 @@ test("a worker that does what is due reads a retried delivery, and applies it in
   const { receive, retryAll, inbox, handler, applied } = await shop(t);
   await receive(broken, { body: '{"id":"p-1"}' });
   await retryAll();
-  await inbox.work(handler, { format: byField, once: true }).finished;
+  await inbox.work(handler, { format: byField, call: scheduledCall() }).finished;
   assert.deepEqual(applied, ['shop p-1 {"id":"p-1"}']);
 });
 

@@ -19,6 +19,7 @@ import { ReservedPlace } from "../../../src/store/queue/reserved-place.ts";
 import { onlyValue, query } from "../../../src/store/connection.ts";
 import { takeAlso } from "../../../src/store/queue/take.ts";
 import { acceptUnapplied } from "../../../src/store/queue/accept-unapplied.ts";
+import { scheduledCall } from "../../support/scheduled-call.ts";
 
 const ann = { by: "ann", why: "a test" };
 const consumer = "routed";
@@ -191,7 +192,7 @@ export const routeOperations: Operations = {
   "make a scheduled call": async ({ inboxWith, admin }) => {
     const inbox = inboxWith({ consumer: "scheduled" });
     await inbox.accept({ producer: "shop", id: "now", payload: "1" });
-    const { outcomes } = await inbox.work(() => [], { once: true, timeLimitMs: 3_600_000 }).finished;
+    const { outcomes } = await inbox.work(() => [], { call: scheduledCall(3_600_000) }).finished;
     await inbox.accept({ producer: "shop", id: "next", payload: "1" });
     return [
       outcomes.applied,
