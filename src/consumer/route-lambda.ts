@@ -16,14 +16,13 @@ export function routeLambda(route: Route, options: RouteLambdaOptions = {}): Sqs
   if (typeof route.process !== "function")
     throw invalidOption('sqsLambda needs a route of the consumer, such as accounting.route("payments").');
   checkOptions("sqsLambda: ", options, { reportBatchItemFailures: aFlag });
-  const { reportBatchItemFailures = true } = options;
   return async (event, context) => {
     const { engine, format, definition } = await openRouteOf(route);
     if (format === undefined)
       throw invalidOption(
         `routes.${route.name}: sqsLambda needs a format, such as formats.sqs({ idPath: "/eventId", producer: "shop" }).`,
       );
-    const own = { identity: format, tenant: definition.tenant, reportBatchItemFailures, answerBeforeMs };
+    const own = { ...options, identity: format, tenant: definition.tenant, answerBeforeMs };
     return createSqsLambda(engine, own)(event, context);
   };
 }

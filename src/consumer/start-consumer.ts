@@ -1,10 +1,8 @@
-import { takesServed, takingServed } from "../webhooks/read/served-request.ts";
 import { formerNamesAdvice } from "../doctor/former-names-advice.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import { storedName } from "../inbox/routing/source-names.ts";
 import type { Run } from "../inbox/run/run.ts";
 import type { Work } from "../inbox/run/work.ts";
-import { allPaths, pathsIn } from "../message/former-paths.ts";
 import { showValue } from "../util/show-value.ts";
 import {
   aFlag,
@@ -15,13 +13,8 @@ import {
   type OptionRules,
   type Rule,
 } from "../util/options/option-rules.ts";
-import {
-  maxDrainMs,
-  startService,
-  type ServedReceiver,
-  type Service,
-  type ServiceParts,
-} from "./service/service.ts";
+import { maxDrainMs, startService, type Service, type ServiceParts } from "./service/service.ts";
+import type { Served } from "./service/entrance.ts";
 import { homeStore } from "../store/many-schemas/schema-stores.ts";
 import { findLoss } from "../store/schema/check-schema.ts";
 import { ping } from "../store/ping.ts";
@@ -127,12 +120,12 @@ function usualPort(hasWebhooks: boolean): number | false {
 }
 
 async function partsOf(opened: OpenConsumer): Promise<Pick<ServiceParts, "receivers" | "runs" | "relay">> {
-  const receivers: Record<string, ServedReceiver> = {};
+  const receivers: Record<string, Served> = {};
   const runs: Record<string, () => Run | Work> = {};
   const readers = new Map<string, OpenRoute>();
   for (const route of opened.routes.values()) {
     if (route.path === undefined) runs[route.name] = await starterOf(opened, route, readers);
-    else receivers[route.path] = receiverOf(route);
+    else receivers[route.path] = { receiver: route.receiver(), route };
   }
   const relay = await opened.createRelay();
   const home = homeStore(opened.store);
@@ -142,17 +135,6 @@ async function partsOf(opened: OpenConsumer): Promise<Pick<ServiceParts, "receiv
   if (loss !== undefined) opened.log.error(loss.message);
   await reportStrays(opened);
   return { receivers, runs, relay };
-}
-
-/** The service starts the worker of a receiver, which must have the route's options. */
-function receiverOf(route: OpenRoute): ServedReceiver {
-  const receiver = route.receiver();
-  const pass = (request: Request): Promise<Response> => receiver(request);
-  return Object.assign(takesServed(receiver) ? takingServed(pass) : pass, {
-    work: route.work.bind(route),
-    ignored: receiver.ignored,
-    [allPaths]: pathsIn(route.definition.webhook),
-  });
 }
 
 /** `readers`: the routes by the names of their sources. It adds this one. */

@@ -207,6 +207,12 @@ export class DestinationWorker {
     this.#loop.poke();
   }
 
+  /** See `Relay.hurry`. */
+  hurry(): void {
+    this.limiter?.lift();
+    this.skipPauses();
+  }
+
   /** Also calls back the effects that it has put off until the end of these pauses. */
   async endPauses(tenant?: string): Promise<void> {
     this.skipPauses(tenant);

@@ -18,7 +18,7 @@ export interface RelayStartOptions {
 }
 
 /** The start and the stop of a relay. */
-export interface RelayLife extends AsyncDisposable {
+export interface RelayLife {
   /**
    * Rejects if the database is unavailable. You may then call it again. Rejects with `invalid-option` once the relay has run and stopped.
    * With `call`, it resolves when nothing more is due, and you may call it any number of times.
@@ -90,6 +90,5 @@ export function relayLife(parts: RelayLifeParts): RelayLife {
       }
     },
     stop,
-    [Symbol.asyncDispose]: stop,
   };
 }

@@ -17,7 +17,6 @@ import { RelayOnce } from "./relay-once.ts";
 import { relayParts } from "./relay-parts.ts";
 import { SchemaRelay } from "./schema-relay.ts";
 import { shareDestination } from "./share-destination.ts";
-import { skippable } from "./skip-pauses.ts";
 import { sumHealths } from "./sum-healths.ts";
 
 const scanMs = 2_000;
@@ -121,7 +120,7 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
       stores: all,
       destinations: Object.keys(destinations),
     }),
-    ...skippable(workers),
+    hurry: () => workers().forEach((worker) => worker.hurry()),
     health,
   };
 }

@@ -4,7 +4,6 @@ import type { Work } from "../inbox/run/work.ts";
 import { errorToLog } from "../message/error-text.ts";
 import { showValue } from "../util/show-value.ts";
 import type { Relay } from "../relay/create-relay.ts";
-import { skipPauses } from "../relay/skip-pauses.ts";
 import { textArray } from "../store/array.ts";
 import { query, transaction, type StoreCore } from "../store/connection.ts";
 import { hint } from "../store/queue/hints.ts";
@@ -134,7 +133,7 @@ export class Retries {
     // A paused destination is tried with one effect after another, and none uses up its attempts.
     let probes = 0;
     do {
-      if (relay !== undefined) skipPauses(relay);
+      relay?.hurry();
       const destinations = Object.keys(relay?.health() ?? {});
       const hurried = await this.#inEach((store) => this.#hurry(store, destinations));
       for (const { position, queue, attempts, failedAt, why } of hurried) {

@@ -192,17 +192,6 @@ test("copies that arrive together take effect once, and all are told so", async 
   assert.deepEqual(await effects(), { "d-1": 1 });
 });
 
-test("a body that cannot be read from an unknown sender is refused and leaves nothing behind", async (t) => {
-  const { send, quarantined } = await httpCase(t, { identity: "cloudevents" });
-  const answer = await send({
-    body: '{"specversion":"1.0","secret":"x"}',
-    headers: { "content-type": "application/cloudevents+json" },
-  });
-  assert.equal(answer.status, 400);
-  assert.doesNotMatch(answer.body.toString(), /secret/);
-  assert.deepEqual(await quarantined(), []);
-});
-
 test("credentials in headers stay out of messages and quarantine", async (t) => {
   let seen: Readonly<Record<string, string>> = {};
   const { send } = await httpCase(t, {

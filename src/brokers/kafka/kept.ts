@@ -67,8 +67,8 @@ export async function reportKept(
       intake.warn(
         `The source could not ask how long Kafka keeps ${topic} (${errorToLog(error)}), so it cannot check whether ids are kept long enough. ` +
           (client.topicConfig === undefined
-            ? "To tell it, set `kept` in the options of the run."
-            : "Allow this user DescribeConfigs on the topic, or set `kept` in the options of the run."),
+            ? "To tell it, set `kept` on the route."
+            : "Allow this user DescribeConfigs on the topic, or set `kept` on the route."),
         error,
       );
     }

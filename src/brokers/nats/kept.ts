@@ -52,7 +52,7 @@ export async function reportKept(jetstream: NatsJetStream, stream: string, intak
     if (intake.kept === undefined) return false;
     intake.warn(
       `The source could not ask how long NATS keeps ${stream} (${errorToLog(error)}), so it cannot check whether ids are kept long ` +
-        `enough. Allow this user requests to $JS.API.STREAM.INFO.${stream}, or set \`kept\` in the options of the run.`,
+        `enough. Allow this user requests to $JS.API.STREAM.INFO.${stream}, or set \`kept\` on the route.`,
       error,
     );
     return false;

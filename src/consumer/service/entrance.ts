@@ -7,10 +7,10 @@ import { toRequest } from "../../webhooks/read/node-request.ts";
 import { problemResponse } from "../../webhooks/answer/problem.ts";
 import type { HttpReceiver } from "../../webhooks/receiver.ts";
 import { pathOf, ServedRequest, takesServed, type AnyRequest } from "../../webhooks/read/served-request.ts";
-import { pathsIn } from "../../message/former-paths.ts";
 import { mustBe, type Rule } from "../../util/options/option-rules.ts";
 import { keepAliveMs } from "../../util/keep-alive.ts";
 import { within } from "../../util/within.ts";
+import type { OpenRoute } from "../open-route.ts";
 import type { ServiceHealth } from "./service-health.ts";
 
 /** Where a service answers health checks. */
@@ -31,9 +31,12 @@ const stopTimeoutMs = 10_000;
 /** The time for the last answers to leave. */
 const flushMs = 1_000;
 
+/** A route with a webhook, and its receiver. */
+export type Served = { readonly route: OpenRoute; readonly receiver: HttpReceiver };
+
 /** The HTTP side of a service: passes requests to receivers, and lets them finish when it closes. */
 export class Entrance {
-  readonly #receivers: ReadonlyMap<string, HttpReceiver>;
+  readonly #receivers: ReadonlyMap<string, Served>;
   readonly #health: () => Promise<ServiceHealth>;
   readonly #inHand = new Set<Promise<Response>>();
   #asking: Promise<ServiceHealth> | undefined;
@@ -41,9 +44,9 @@ export class Entrance {
   #isDraining = false;
   #isClosed = false;
 
-  constructor(receivers: Readonly<Record<string, HttpReceiver>>, health: () => Promise<ServiceHealth>) {
+  constructor(receivers: Readonly<Record<string, Served>>, health: () => Promise<ServiceHealth>) {
     const former = Object.values(receivers).flatMap((one) =>
-      pathsIn(one).map((path) => [path, one] as const),
+      one.route.formerPaths.map((path) => [path, one] as const),
     );
     // A route that has a path now comes before one that had it earlier.
     this.#receivers = new Map([...former, ...Object.entries(receivers)]);
@@ -60,7 +63,7 @@ export class Entrance {
   async #answer(request: AnyRequest): Promise<Response> {
     const pathname = pathOf(request);
     if (pathname === healthPath) return this.#answerHealth();
-    const receiver = this.#receivers.get(pathname);
+    const receiver = this.#receivers.get(pathname)?.receiver;
     if (receiver === undefined)
       return problemResponse({ status: 404, code: "not-found", title: "No receiver has this path." });
     if (this.#isClosed) return stoppingResponse();

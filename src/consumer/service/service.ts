@@ -1,20 +1,16 @@
-import type { HttpReceiver } from "../../webhooks/receiver.ts";
 import { ignore } from "../../errors.ts";
 import type { Run } from "../../inbox/run/run.ts";
 import { startOf } from "../../inbox/run/started.ts";
 import type { Work } from "../../inbox/run/work.ts";
 import type { Relay } from "../../relay/create-relay.ts";
 import { within } from "../../util/within.ts";
-import { Entrance } from "./entrance.ts";
+import { Entrance, type Served } from "./entrance.ts";
 import { serviceHealth, type ServiceHealth } from "./service-health.ts";
-
-/** A route's receiver, with the function that starts the route's worker. */
-export type ServedReceiver = HttpReceiver & { work(): Work };
 
 /** What a service runs, and how. See `StartOptions`. */
 export interface ServiceParts {
   /** The receivers of the routes with a webhook, by their paths. */
-  readonly receivers: Readonly<Record<string, ServedReceiver>>;
+  readonly receivers: Readonly<Record<string, Served>>;
   /** Functions that start the other routes, by their names. */
   readonly runs: Readonly<Record<string, () => Run | Work>>;
   readonly relay: Relay | undefined;
@@ -94,7 +90,7 @@ export async function startService(parts: ServiceParts): Promise<Service> {
   async function start(): Promise<void> {
     await relay?.start();
     if (stopping.signal.aborted) return;
-    for (const [path, receiver] of Object.entries(receivers)) begin(path, receiver.work());
+    for (const [path, { route }] of Object.entries(receivers)) begin(path, route.work());
     for (const [name, run] of Object.entries(runs)) begin(name, run());
     // Requests may fill the pool, and a worker that gets no connection while it starts would end the service.
     await within(Promise.race([Promise.all([...running.values()].map(startOf)), stopAsked]), workersStartMs);

@@ -27,7 +27,7 @@ export async function answerMessages(
   return answerAs4(first, verified);
 }
 
-function refuseUnreadable(messages: readonly Received[], { format, knowsSenders }: ReceiverSettings): void {
+function refuseUnreadable(messages: readonly Received[], { format }: ReceiverSettings): void {
   const unreadable = messages.find(isRejected);
   if (unreadable === undefined) return;
   const { code } = unreadable.rejected;
@@ -36,8 +36,7 @@ function refuseUnreadable(messages: readonly Received[], { format, knowsSenders 
     const title = "The request contains too many messages, or they are too large.";
     throw new Refusal({ status: 413, code, title });
   }
-  // If anyone can send requests, anyone could fill the quarantine.
-  if (format?.name === "as4" || !knowsSenders) {
+  if (format?.name === "as4") {
     throw new Refusal({ status: 400, code, title: "The request contains no readable message." });
   }
 }

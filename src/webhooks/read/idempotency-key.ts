@@ -8,7 +8,7 @@ import { Refusal } from "../answer/problem.ts";
 export interface Principal {
   /** Part of the identity, so that senders cannot use up ids of each other. Default `""`. */
   readonly tenant?: string | undefined;
-  /** Who chose the key. Two principals may use the same key. Only for `identity: "idempotency-key"`. */
+  /** Who chose the key. Two principals may use the same key. Only for `format: "idempotency-key"`. */
   readonly producer?: string | undefined;
 }
 
