@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { again, defineConsumer, sent, type Consumer } from "../../src/index.ts";
 import { inboxDestination } from "../../src/relay.ts";
-import { createRelay } from "../../src/relay/create-relay.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { effect } from "./support.ts";
 
@@ -24,7 +23,7 @@ test("a misspelt option of a relay, a destination, a webhook or a service throws
     maxAttempts: () => destination({ retry: { maxAttempt: 2 } }),
     route: () => inboxDestination({ store, consumer: "ledger", rout: "orders" } as never),
     by: () => inboxDestination({ store, consumer: "ledger", fingerprint: { bye: "json" } } as never),
-    maxCrashes: () => createRelay({ store, destinations: { deliver }, maxCrash: 1 } as never),
+    maxCrashes: () => define({ maxCrash: 1 }),
     keepFailed: () => webhook({ keepFail: true }),
     toleranceMs: () => webhook({ verify: { scheme: "stripe", secret: "s", tolerance: 1 } }),
     domain: () => webhook({ as4: { domian: "shop.example" } }),
