@@ -56,11 +56,12 @@ export const routeOperations: Operations = {
     const [a, b] = ["a", "b"].map((route) => inboxWith({ consumer, route }));
     for (const route of [a!, b!])
       await route.accept({ producer: "shop", id: route.name, key: "k", payload: "1" });
-    const second = b!.work(() => Promise.reject(new PermanentError("no")), { untilDrained: true });
+    const second = b!.work(() => Promise.reject(new PermanentError("no")));
     await until(() => admin.countWaiting({ consumer, state: "behind" }));
     const unrouted = (await admin.consumers()).find((one) => one.consumer === consumer)?.unrouted;
     await a!.work(() => [], { untilDrained: true }).finished;
-    await second.finished;
+    await until(() => admin.countQuarantine({ consumer }));
+    await second.stop();
     await admin.retireSource(consumer, "b", ann);
     const [group] = await admin.groupQuarantine({ consumer });
     return [unrouted, await groupHistory(store, group!, { steps: 2, stepMs: 3_600_000 })];
