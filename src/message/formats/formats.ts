@@ -100,6 +100,6 @@ export function toFormat(choice: FormatChoice): Format {
   if (typeof choice === "string") return formatByName(choice);
   if (typeof (choice as Partial<Format> | undefined)?.read === "function") return carryingFingerprint(choice);
   throw invalidOption(
-    `identity must be a format or its name, such as "cloudevents", not ${showValue(choice)}.`,
+    `A format is made by formats, or is a name such as "cloudevents", not ${showValue(choice)}.`,
   );
 }
