@@ -48,8 +48,7 @@ test("an option that chooses is refused if it has two values, and any other keep
     ["quarantine discard --why x --expected 1", "--key"],
     ["quarantine purge --decided-before 1d", "--consumer"],
     ["replay run fix.ts", "--type"],
-
-    ["outbox list", "--effect-id"],
+    ["history resend --destination mail", "--id"],
   ] as const) {
     const { code, stderr } = await inbox(...command.split(" "), flag, "a", `${flag}=b`);
     assert.deepEqual([code, stderr.includes(`${flag} is given more than once`)], [2, true], command);

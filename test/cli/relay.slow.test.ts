@@ -118,7 +118,9 @@ test("--health tells whoever asks that effects fail, but not with which error", 
     () => healthAt(port),
     (health) => health.body.includes('"failed":1'),
   );
-  await until(relay.stderr, (text) => text.includes('did not accept the effect "bad": refused'));
+  await until(relay.stderr, (text) =>
+    text.includes('did not accept the effect "bad": PermanentError: refused'),
+  );
   assert.ok(!body.includes("refused"), body);
 });
 
@@ -151,7 +153,7 @@ test("relay --once sends what may be sent now and ends; 3 says that something ne
   assert.equal(second.stdout, "");
   assert.match(
     second.stderr,
-    /error: "there" did not accept the effect "bad": refused\. It waits for a decision/,
+    /error: "there" did not accept the effect "bad": PermanentError: refused\. It waits for a decision/,
   );
   assert.match(second.stderr, /Effects sent: 0, attempts failed: 1[^]*wait: 1\. In quarantine: 1/);
 });

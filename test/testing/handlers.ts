@@ -2,8 +2,9 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import pg from "pg";
-import { DataSource, type EntityManager } from "typeorm";
+import { DataSource, EntitySchema, type EntityManager } from "typeorm";
 import { idempotent, sql, versions, type MessageHandler, type Setup } from "../../src/index.ts";
+import { sent } from "../../src/relay.ts";
 import { batch } from "../support/route.ts";
 import { testUrl } from "../support/postgres.ts";
 import type { Subject } from "./support.ts";
@@ -36,6 +37,7 @@ export const right: Readonly<Record<string, Subject>> = {
         sql`update account set balance = balance + ${amount} where id = ${account}`.expecting(1),
       ];
     },
+    options: { destinations: { mail: () => sent() } },
   },
   "a batch": {
     handler: batch(
@@ -56,7 +58,9 @@ export const right: Readonly<Record<string, Subject>> = {
       ),
     options: {
       async orm(_: unknown, { url, onClose }: Setup) {
-        const source = await new DataSource({ type: "postgres", url: url! }).initialize();
+        const columns = { id: { type: "text", primary: true }, balance: { type: "int" } } as const;
+        const entities = [new EntitySchema({ name: "account", columns })];
+        const source = await new DataSource({ type: "postgres", url: url!, entities }).initialize();
         onClose(() => source.destroy());
         return source;
       },

@@ -101,7 +101,7 @@ test("a conflict and a failure are logged whichever way the message came", async
   );
   assert.match(
     logged[1]!,
-    /^error: Consumer "accounting" put message "two" into quarantine: .*another payload.*\. See: npx --no-install inbox quarantine list --groups --schema \w+ \[route events\]$/,
+    /^error: Consumer "accounting" put message "two" into quarantine: .*another payload.* \[route events\]\. See: npx --no-install inbox quarantine list --groups --route events --schema \w+$/,
   );
 });
 

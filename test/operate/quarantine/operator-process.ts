@@ -30,7 +30,7 @@ const pool = new pg.Pool({
   options: `-c search_path=${schema},public`,
 });
 const store = postgres(pool, { schema });
-const inbox = new TestRoute({ store, consumer: "accounting" });
+const inbox = new TestRoute({ store, consumer: "accounting", formerNames: [""] });
 const admin = createAdmin({ store });
 const counts: Record<string, number> = {};
 const count = (name: string): void => void (counts[name] = (counts[name] ?? 0) + 1);

@@ -124,7 +124,8 @@ test("entries with one key are processed in the order in which they arrived, wha
   for (const id of ids) await put(store, id, { key: "k" });
   for (const id of ["m3", "m5", "m1"]) await admin.decide("retry", await entryId(store, id), ann);
   await admin.decideMany("retry", { key: "k" }, { ...ann, expected: 2 });
-  await new TestRoute({ store, consumer }).work(recordEffect, { untilDrained: true }).finished;
+  await new TestRoute({ store, consumer, formerNames: [""] }).work(recordEffect, { untilDrained: true })
+    .finished;
   assert.deepEqual(await effectsInOrder(pool), ids);
 });
 
@@ -201,7 +202,7 @@ test(
     }
     const [left] = await admin.decisions();
     assert.ok(left!.done >= 1_000 && left!.done < count, `${left!.done} done`);
-    await using work = new TestRoute({ store, consumer }).work(recordEffect);
+    await using work = new TestRoute({ store, consumer, formerNames: [""] }).work(recordEffect);
     await until(pool, `(select count(*) from applied) = ${count}`);
     await work.stop();
     const [done] = await admin.decisions();

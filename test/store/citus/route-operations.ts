@@ -2,6 +2,8 @@ import { ignore, PermanentError } from "../../../src/errors.ts";
 import { checkEffect } from "../../../src/outbox/check-effect.ts";
 import type { DeadLetter } from "../../../src/store/quarantine/request-letter.ts";
 import { groupHistory } from "../../../src/store/quarantine/group-history.ts";
+import { listStrays } from "../../../src/store/doctor/strays.ts";
+import type { QueueStatus } from "../../../src/store/queue/queue-status.ts";
 import { nextSources } from "../../../src/store/queue/routes.ts";
 import { readSources } from "../../../src/store/queue/read-bodies.ts";
 import { findTenantIds } from "../../../src/store/replay/find-tenant-ids.ts";
@@ -65,6 +67,10 @@ export const routeOperations: Operations = {
     await admin.retireSource(consumer, "b", ann);
     const [group] = await admin.groupQuarantine({ consumer });
     return [unrouted, await groupHistory(store, group!, { steps: 2, stepMs: 3_600_000 })];
+  },
+  "list the names that no route has": async ({ store }) => {
+    const queue = { consumer: "lettered", ready: 1, scheduled: 0, behind: 1, quarantined: 1 } as QueueStatus;
+    return (await listStrays(store, [queue])).map(({ source }) => source);
   },
   "list the sources that are next in their lines": async ({ store, pool }) => {
     // The worker may or may not have looked at the key again before it stopped.
