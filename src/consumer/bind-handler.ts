@@ -52,10 +52,9 @@ export function bindHandler<Data, Context extends HandlerContext>(
     const before = notesOf(message);
     const noted = requestStateOf(message)?.exchange as Exchange | undefined;
     const exchange = noted !== undefined && binding.isOwn?.(noted) === true ? noted : undefined;
-    const isOfCall = exchange === undefined && before?.taken === undefined;
     // A wrapper may call `byType`, and then answer by itself.
     const read = (value: unknown): unknown => {
-      const result = readResult(value, binding, isOfCall);
+      const result = readResult(value, binding, exchange === undefined);
       const notes = notesOf(message);
       const isIgnored = notes !== before && notes?.ignored === true && notes.hasHandler !== true;
       return isIgnored && (value === undefined || isResponse(value)) ? notTakenResult() : result;
