@@ -15,7 +15,6 @@ import {
   required,
   type OptionRules,
 } from "../util/options/option-rules.ts";
-import { aTolerance } from "../webhooks/webhook-rules.ts";
 import { routeWebhookRules } from "./definition-rules.ts";
 import type { SenderWebhook, Webhook } from "./route-definition.ts";
 
@@ -69,7 +68,7 @@ function webhookOf(sender: SenderDefinition, options: SenderOptions): Webhook {
   const { receiver: _1, as4: _2, ...ofWebhook } = routeWebhookRules;
   const needs = Object.fromEntries((sender.needs ?? []).map((name) => [name, anything]));
   const ofFormat = { ...partRules, producer: anything };
-  const rules = { ...ofWebhook, ...ofFormat, ...needs, secret: anything, toleranceMs: aTolerance };
+  const rules = { ...ofWebhook, ...ofFormat, ...needs, secret: anything, toleranceMs: anything };
   checkOptions<object>(`${sender.name}: `, options, rules);
   const { secret, toleranceMs, producer, verify } = options;
   if (verify !== undefined && (secret ?? toleranceMs) !== undefined)

@@ -1,5 +1,5 @@
 // The rules of each options object in a consumer's definition. They are checked when its module is imported. A build may do that without
-// the environment's variables, so numbers and the like are only checked when the consumer opens: see `whenOpened`.
+// the environment's variables, so numbers and the like are only checked when the consumer opens: see `namesOnly`.
 import { invalidOption } from "../errors.ts";
 import { checkHandler } from "../inbox/handler.ts";
 import { aConsumerName, anOutbox, engineRules } from "../inbox/option-rules.ts";
@@ -10,13 +10,14 @@ import {
   aFlag,
   aFunction,
   anything,
+  aText,
   mustBe,
+  namesOnly,
   required,
   type OptionRules,
   type Rule,
 } from "../util/options/option-rules.ts";
 import { destinationRules } from "../relay/destination-rules.ts";
-import { aWebhookPath } from "./service/entrance.ts";
 import { shapeOf } from "../store/drivers/shapes.ts";
 import { webhookRules } from "../webhooks/webhook-rules.ts";
 import type { ConsumerDefinition } from "./definition.ts";
@@ -31,10 +32,6 @@ export type AnyRoute = ConsumerDefinition["routes"][string];
 export const makesPool = (
   pool: ConsumerDefinition["pool"],
 ): pool is Extract<typeof pool, (url: string) => unknown> => typeof pool === "function" && !("end" in pool);
-
-/** Takes only the names of a table whose values the engine or the relay checks. */
-const whenOpened = <Rules extends object>(rules: Rules): Rules =>
-  Object.fromEntries(Object.keys(rules).map((name) => [name, anything])) as Rules;
 
 /** Makes a rule whose error does not show the value, which may hold a password. */
 const unshown =
@@ -59,7 +56,7 @@ export const consumerRules: OptionRules<ConsumerDefinition> = {
         makesPool(pool) || ["pg pool", "postgres.js"].includes(shapeOf(pool)),
     ),
   ),
-  ...whenOpened({ ...ofEngine, ...workerRules }),
+  ...namesOnly({ ...ofEngine, ...workerRules }),
   orm: unshown(
     "a function that makes your ORM, such as (pool) => drizzle(pool)",
     (orm: unknown) => typeof orm === "function" && shapeOf(orm) === "other",
@@ -75,14 +72,14 @@ export const consumerRules: OptionRules<ConsumerDefinition> = {
 };
 
 /** The options of `consumer.with`. Their values are checked as part of the definition that they make. */
-export const changeRules = whenOpened({ ...consumerRules, url: anything });
+export const changeRules = namesOnly({ ...consumerRules, url: anything });
 
 /** The options of a consumer that a route can replace for itself. */
 export const routeOverrideRules: OptionRules<RouteOverrides> = {
+  ...namesOnly({ retry: ofEngine.retry }),
   handlerVersion: anything,
   protect: anything,
   keepResults: anything,
-  retry: anything,
   order: anything,
   isolation: anything,
   handlerTimeoutMs: anything,
@@ -117,16 +114,16 @@ export const routeRules: OptionRules<AnyRoute> = {
   history: anything,
   deadLetters: anything,
   ...routeOverrideRules,
-  ...whenOpened(sourceRules),
+  ...namesOnly(sourceRules),
 };
 
 /** The options of a `webhook` that has a receiver of its own. */
 export const ownReceiverRules: OptionRules<Pick<Webhook, "path" | "receiver">> = {
-  path: aWebhookPath,
+  path: aText,
   receiver: aFunction,
 };
 
-export const routeWebhookRules: OptionRules<Webhook> = { ...webhookRules, ...ownReceiverRules };
+export const routeWebhookRules: OptionRules<Webhook> = { ...namesOnly(webhookRules), ...ownReceiverRules };
 
 export const madeDestinationRules: OptionRules<MadeDestination> = {
   via: aFunction,
@@ -141,5 +138,5 @@ export const ownDestinationRules: OptionRules<OwnDestination> = {
   recipientOf: aFunction,
   validate: aSchema,
   history: madeDestinationRules.history,
-  ...whenOpened(ofDelivery),
+  ...namesOnly(ofDelivery),
 };

@@ -14,7 +14,7 @@ import {
   type Rule,
 } from "../util/options/option-rules.ts";
 import { maxDrainMs, startService, type Service, type ServiceParts } from "./service/service.ts";
-import type { Served } from "./service/entrance.ts";
+import { aWebhookPath, type Served } from "./service/entrance.ts";
 import { homeStore } from "../store/many-schemas/schema-stores.ts";
 import { findLoss } from "../store/schema/check-schema.ts";
 import { ping } from "../store/ping.ts";
@@ -125,7 +125,10 @@ async function partsOf(opened: OpenConsumer): Promise<Pick<ServiceParts, "receiv
   const readers = new Map<string, OpenRoute>();
   for (const route of opened.routes.values()) {
     if (route.path === undefined) runs[route.name] = await starterOf(opened, route, readers);
-    else receivers[route.path] = { receiver: route.receiver(), route };
+    else {
+      aWebhookPath(route.path, `routes.${route.name}: webhook.path`);
+      receivers[route.path] = { receiver: route.receiver(), route };
+    }
   }
   const relay = await opened.createRelay();
   const home = homeStore(opened.store);

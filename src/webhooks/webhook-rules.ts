@@ -32,17 +32,17 @@ const schemeRules: OptionRules<SchemeOptions> = {
   toleranceMs: aTolerance,
 };
 
-const aCheck: Rule = (value, field) => {
+function checkVerify(value: unknown, field: string): void {
   if (value === false || typeof value === "function") return;
   // The value is not shown, because it may be the secret.
   if (typeof value !== "object" || value === null || Array.isArray(value))
     throw invalidOption(`${field} must be { scheme, secret }, a function, or false.`);
   checkOptions(`${field}.`, value as SchemeOptions, schemeRules);
-};
+}
 
-/** The rules of the options that a route's `webhook` passes on to its receiver. None of them needs a secret. */
+/** The rules of the options that a route's `webhook` passes on to its receiver. */
 export const webhookRules: OptionRules<WebhookOptions> = {
-  verify: aCheck,
+  verify: Object.assign(checkVerify, { rules: schemeRules }),
   principal: aFunction,
   keepFailed: aFlag,
   storeAfterMs: aWholeNumber(1, dayMs),

@@ -8,8 +8,9 @@ import { pubsubPush } from "../../src/brokers/pubsub/push.ts";
 import type { ForReceiver, ForSource } from "../../src/consumer/route-definition.ts";
 import { rabbitmq } from "../../src/rabbitmq.ts";
 import { httpDestination } from "../../src/relay.ts";
+import { stripe as stripeSender } from "../../src/senders.ts";
 import { testSchema } from "../support/postgres.ts";
-import { books, quietly, shop } from "./support.ts";
+import { books, message, quietly, shop } from "./support.ts";
 
 const handler = books("any");
 const unused = (): never => assert.fail("It must not be called.");
@@ -34,8 +35,72 @@ test("a definition calls none of its functions, and needs no secret", () => {
   assert.throws(() => consumer.route("order" as never), /no route "order". The routes are: orders, stripe/);
 });
 
+test("a build can import a definition whose numbers and paths come from missing variables", () => {
+  const missing = Number(undefined);
+  const webhook = { path: `${undefined}/hook`, maxBodyBytes: missing, storeAfterMs: missing };
+  const verify = { scheme: "stripe", secret: undefined!, toleranceMs: missing } as const;
+  const consumer = defineConsumer({
+    ...base,
+    retry: { maxAttempts: missing },
+    routes: {
+      plain: { handler, format: "stripe", webhook: { ...webhook, verify }, lanes: missing },
+      preset: {
+        handler,
+        webhook: stripeSender({ secret: undefined!, toleranceMs: missing, maxBodyBytes: missing }),
+      },
+    },
+  });
+  assert.equal(consumer.route("preset").name, "preset");
+});
+
+test("a sender's tolerance is checked at the start", async (t) => {
+  const { options, closing } = await shop(t);
+  const webhook = stripeSender({ secret: "whsec_a", toleranceMs: Number(undefined) });
+  const consumer = closing(defineConsumer({ ...options, routes: { one: { handler, webhook } } }));
+  await assert.rejects(
+    consumer.start({ port: false, signals: false }),
+    /routes\.one: toleranceMs must be.*got NaN/,
+  );
+});
+
+test("a call refuses a handler beside its message, but not the index that map passes", async (t) => {
+  const { options, closing, bookings } = await shop(t);
+  const route = closing(defineConsumer({ ...options, routes: { one: { handler } } })).route("one");
+  const loose = route as unknown as Record<string, (...given: unknown[]) => Promise<unknown>>;
+  const refusal = { code: "invalid-option", message: /runs its own handler/ };
+  await assert.rejects(loose["process"]!(message("a"), unused), refusal);
+  await assert.rejects(loose["processBatch"]!([message("a")], { handleBatch: unused }), refusal);
+  await Promise.all([message("b")].map(loose["process"]!));
+  assert.deepEqual(await bookings(), ["any: b"]);
+});
+
+test("a call gets the response of its handler, also for a message that another consumer had stored", async (t) => {
+  const { options, closing } = await shop(t);
+  const created = () => new Response(null, { status: 201 });
+  const inner = closing(defineConsumer({ ...options, name: "inner", routes: { one: { handler: created } } }));
+  const statuses: unknown[] = [];
+  const passOn: MessageHandler = async (given) =>
+    void statuses.push(((await inner.route("one").process(given)).result as Response | undefined)?.status);
+  const outer = closing(defineConsumer({ ...options, routes: { one: { handler: passOn } } }));
+  await outer.route("one").accept(message("a"));
+  await outer.runDue({ timeLimitMs: 120_000 });
+  assert.deepEqual(statuses, [201]);
+});
+
 const mistakes: readonly (readonly [string, object, RegExp])[] = [
   ["a misspelt option", { ...base, retension: "90d" }, /Did you mean retention/],
+  ["a misspelt option of retry", { ...base, retry: { maxAttemps: 3 } }, /Did you mean maxAttempts/],
+  ["the same in a route", withRoute({ retry: { maxAttemps: 3 } }), /routes\.one.*Did you mean maxAttempts/],
+  [
+    "the same in a destination",
+    { ...base, destinations: { crm: { deliver: unused, retry: { maxAttemps: 3 } } } },
+    /destinations\.crm.*Did you mean maxAttempts/,
+  ],
+  [
+    "a misspelt option of verify",
+    withRoute({ ...stripe, webhook: { verify: { scheme: "stripe", secrets: "" } } }),
+    /Did you mean secret/,
+  ],
   ["a URL as the pool", { ...base, pool: "postgres://ann:secret@db" }, /^(?!.*secret).*pool must be a pool/],
   ["an ORM in place of its function", { ...base, orm: drizzle(new pg.Pool()) }, /orm must be a function/],
   ["no route", { ...base, routes: {} }, /at least one route/],

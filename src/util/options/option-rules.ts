@@ -7,6 +7,8 @@ export interface Rule {
   (value: unknown, field: string): void;
   /** Whether it also gets `undefined`. */
   readonly isRequired?: boolean;
+  /** For an option that may be an object of options itself: their rules. */
+  readonly rules?: Readonly<Record<string, Rule>>;
 }
 
 /** The rules of all options of a type. The compiler checks that none is missing. */
@@ -65,7 +67,20 @@ export const anyOf = (...allowed: readonly string[]): Rule =>
   );
 
 /** For an option that is an object of options itself. */
-export const anObjectWith =
-  <Options extends object>(rules: OptionRules<Options>): Rule =>
-  (value, field) =>
-    checkOptions<Options>(`${field}.`, value as Options, rules);
+export const anObjectWith = <Options extends object>(rules: OptionRules<Options>): Rule =>
+  Object.assign(
+    (value: unknown, field: string) => checkOptions<Options>(`${field}.`, value as Options, rules),
+    { rules },
+  );
+
+/** Returns rules that check only names, at every depth. For values that are checked later, such as those from the environment. */
+export const namesOnly = <Rules extends Readonly<Record<string, Rule>>>(rules: Rules): Rules =>
+  Object.fromEntries(
+    Object.entries(rules).map(([name, { rules: inner }]): [string, Rule] => [
+      name,
+      (value, field) => {
+        if (inner !== undefined && typeof value === "object" && value !== null && !Array.isArray(value))
+          anObjectWith<object>(namesOnly(inner))(value, field);
+      },
+    ]),
+  ) as Rules;
