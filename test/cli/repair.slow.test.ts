@@ -184,7 +184,7 @@ test("try shows what a handler would do with an entry or its repair, and does no
   assert.match(valued.stdout, /secret-account/);
   const other = await attempt(record);
   assert.equal(other.code, 2);
-  assert.match(other.stderr, /accounting.*recording/);
+  assert.match(other.stderr, /is not a message of "recording"/);
 
   assert.deepEqual((await pool.query("select * from account")).rows, []);
   assert.equal(await admin.countQuarantine(), 1);

@@ -33,10 +33,11 @@ async function service(t: TestContext) {
   process.chdir(directory);
   onTestEnd(t, () => (process.chdir(back), rmSync(directory, { recursive: true, force: true })));
   const path = JSON.stringify(join(root, "test/cli/handlers/pay-account.ts"));
-  const handler = `export { default, options, prepare } from ${path};`;
+  const handler = `export { default } from ${path};`;
   for (const name of ["handler.ts", "view.ts"]) writeFileSync(name, handler);
   const loaded = (await importModule("handler.ts")) as { default: MessageHandler };
-  const module = consumerModule(directory, "pay-account", { schema, options: 'name: "accounting"' });
+  const format = 'formats.json({ producer: "shop", idPath: "/id", keyPath: "/key" })';
+  const module = consumerModule(directory, "pay-account", { schema, format });
   const databaseUrl = new URL(url);
   databaseUrl.searchParams.set("options", `-c search_path=${schema}`);
   const store = postgres(pool, { schema });
@@ -107,7 +108,7 @@ for (const kind of brokers) {
     );
     await at.pool.query("insert into account (id) values ('17')");
     await recipe(["quarantine.md", "retry 1 "], { 1: missing });
-    writeFileSync("fixed.json", JSON.stringify(paying("p-4", "a", 100)));
+    writeFileSync("fixed.json", JSON.stringify({ ...paying("p-4", "a", 100), key: "p-4" }));
     await recipe(["quarantine.md", "fixed.json --module"], {
       4: broken,
       "consumer.ts": module,

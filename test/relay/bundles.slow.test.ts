@@ -17,7 +17,7 @@ import { effect, openDestination, startRelay, takeEffects, until } from "./suppo
 const idsOf = (effects: readonly { readonly id: string }[]): readonly string[] => effects.map(({ id }) => id);
 
 test("what handlers ask for by the hundred is one row in their transaction, and goes out in order", async (t) => {
-  const place = await testInbox(t, { lanes: 1, maxTransactionMs: 60_000 });
+  const place = await testInbox(t, { transactions: "auto", lanes: 1, maxTransactionMs: 60_000 });
   const ids = Array.from({ length: 100 }, (_, i) => `m${i}`);
   const handled = await place.inbox.processBatch(
     ids.map((id) => message(id, { key: "k" })),

@@ -1,6 +1,6 @@
 import { PermanentError, type HandlerTx, type Message } from "transactional-inbox";
 
-export const options = { consumer: "accounting", retry: { maxAttempts: 2, delayMs: 100 } };
+export const options = { name: "accounting", retry: { maxAttempts: 2, delayMs: 100 } };
 
 export const prepare = (db: HandlerTx) =>
   db.query("create table if not exists account (id text primary key, balance bigint not null default 0)");

@@ -201,8 +201,7 @@ for (const [way, send] of Object.entries(ways)) {
         if (commits.splice(0).some(({ size }) => size > 1)) shared++;
       }
       t.diagnostic(`${shared} of ${cases} handlers shared transactions`);
-      assert.equal(shared > 0, way !== "process");
-      assert.ok(shared < cases);
+      assert.ok(shared > 0 && shared < cases);
     },
   );
 }
