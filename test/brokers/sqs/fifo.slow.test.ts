@@ -6,7 +6,7 @@ import { GroupOrder, type Grouped } from "../../../src/brokers/group-order.ts";
 import { sqs } from "../../../src/sqs.ts";
 import { faultyClient } from "./faulty-client.ts";
 import { idOf, inHand } from "./hand.ts";
-import { body, testQueue } from "./support.ts";
+import { body, testQueue, reaching } from "./support.ts";
 
 const identity = formats.sqs({ idPath: "/id", producer: "shop" });
 
@@ -19,7 +19,7 @@ test("a group comes one message at a time; behind one that is to come again noth
     { body: body("h1"), group: "h" },
     { body: body("h2"), group: "h" },
   ]);
-  const hand = await inHand(t, sqs({ ...queue, identity }));
+  const hand = await inHand(t, sqs({ ...reaching(queue), identity }));
   const heads = await hand.take(2);
   assert.deepEqual(heads.map(idOf).sort(), ["g1", "h1"]);
   assert.deepEqual(heads.map(({ received }) => received.key).sort(), ["g", "h"]);
@@ -48,13 +48,13 @@ test("a stop gives a group back in its order, also to another consumer", async (
   if (queue === undefined) return;
   const sent = Array.from({ length: 12 }, (_, i) => `g${i}`);
   await queue.send(sent.map((id) => ({ body: body(id), group: "g" })));
-  const first = await inHand(t, sqs({ ...queue, identity }));
+  const first = await inHand(t, sqs({ ...reaching(queue), identity }));
   const head = await first.next();
   await first.stop();
   await first.release(head);
   await first.source.close();
   assert.equal((await queue.counts()).inFlight, 0);
-  const second = await inHand(t, sqs({ ...queue, identity }));
+  const second = await inHand(t, sqs({ ...reaching(queue), identity }));
   const order: string[] = [];
   while (order.length < sent.length) {
     const delivery = await second.next();
@@ -120,7 +120,7 @@ test("a client that is too old to ask for a message's group gets a warning", asy
     client.fault("ReceiveMessage", undefined);
     return { Messages: [{ MessageId: "1", ReceiptHandle: "1", Body: body("a") }] };
   });
-  const hand = await inHand(t, sqs({ ...queue, client, identity }));
+  const hand = await inHand(t, sqs({ ...reaching(queue), client, identity }));
   await hand.next();
   assert.match(hand.warnings.join(), /client-sqs 3\.700 or later/);
 });

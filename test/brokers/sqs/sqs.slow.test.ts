@@ -9,7 +9,7 @@ import { sampleJson } from "../../message/samples.ts";
 import { withTuning } from "../../support/tuning.ts";
 import { faultyClient, serviceError } from "./faulty-client.ts";
 import { idOf, inHand } from "./hand.ts";
-import { body, clientOf, testQueue } from "./support.ts";
+import { body, clientOf, testQueue, reaching } from "./support.ts";
 
 const identity = formats.sqs({ idPath: "/id", producer: "shop" });
 const ids = (count: number): string[] => Array.from({ length: count }, (_, i) => `m${i}`);
@@ -19,7 +19,7 @@ test("messages are applied once and deleted, duplicates too", async (t) => {
   if (queue === undefined) return;
   const { inbox, effects } = await testInbox(t);
   await queue.send([...ids(100), ...ids(100)].map((id) => body(id)));
-  const run = inbox.run(sqs({ ...queue, identity }), recordEffect);
+  const run = inbox.run(sqs({ ...reaching(queue), identity }), recordEffect);
   await queue.empty();
   const { outcomes } = await run.stop();
   assert.deepEqual([outcomes.applied, outcomes.duplicate], [100, 100]);
@@ -104,9 +104,9 @@ test("messages in hand stay invisible to others from their receive on, also when
   if (queue === undefined) return;
   await queue.send(ids(15).map((id) => body(id)));
   // The runner extends every ten seconds only, too seldom for this queue.
-  const hand = await inHand(t, sqs({ ...queue, identity }));
+  const hand = await inHand(t, sqs({ ...reaching(queue), identity }));
   const deliveries = await hand.take(15);
-  const other = await inHand(t, sqs({ ...queue, client: clientOf(t, queue.facts), identity }));
+  const other = await inHand(t, sqs({ ...reaching(queue), client: clientOf(t, queue.facts), identity }));
   await new Promise((resolve) => setTimeout(resolve, 8_000));
   assert.deepEqual(other.waiting, []);
   assert.deepEqual(hand.waiting, []);
@@ -117,7 +117,7 @@ test("messages in hand stay invisible to others from their receive on, also when
 test("a retry waits in whole seconds at the queue, never less than asked; a release is there at once", async (t) => {
   const queue = await testQueue(t, { visibilitySeconds: 30 });
   if (queue === undefined) return;
-  const hand = await inHand(t, sqs({ ...queue, identity }));
+  const hand = await inHand(t, sqs({ ...reaching(queue), identity }));
   await queue.send([body("later"), body("now")]);
   const deliveries = await hand.take(2);
   const later = deliveries.find((delivery) => idOf(delivery) === "later")!;
@@ -155,7 +155,7 @@ test("a stop gives back at once what no handler has begun", async (t) => {
       return answer;
     },
   };
-  const run = inbox.run(sqs({ ...queue, client, identity }), handler, { maxInHand: 30 });
+  const run = inbox.run(sqs({ ...reaching(queue), client, identity }), handler, { maxInHand: 30 });
   // The limit is not a target: with one slow lane, the run leaves the rest to other replicas.
   while (run.stats().deliveries < 2) await new Promise((resolve) => setTimeout(resolve, 10));
   assert.equal(run.stats().deliveries, 2);
@@ -197,7 +197,7 @@ test("a message with many in it is deleted when all are done, and what needs no 
     eventTime: "2026-01-01T00:00:00.000Z",
     s3: { bucket: { name: "b" }, object: { key, sequencer: `00${key}` } },
   });
-  const source = sqs({ ...queue, identity: "s3" });
+  const source = sqs({ ...reaching(queue), identity: "s3" });
   const hand = await inHand(t, source);
   await queue.send([
     JSON.stringify({ Service: "Amazon S3", Event: "s3:TestEvent", Bucket: "b" }),
@@ -221,7 +221,7 @@ test("ids: the producer's where there is one, else the SNS MessageId, else the q
   const { Messages: messages } = sampleJson<{ Messages: { Body: string }[] }>("06-sqs-sns-envelope.json");
   const envelope = messages.map(({ Body }) => Body).find((text) => text.includes("Notification"))!;
   const { MessageId: snsId } = JSON.parse(envelope) as { MessageId: string };
-  const byDefault = await inHand(t, sqs({ ...queue, identity: formats.sqs({ producer: "shop" }) }));
+  const byDefault = await inHand(t, sqs({ ...reaching(queue), identity: formats.sqs({ producer: "shop" }) }));
   await queue.send([envelope, { body: "plain", attributes: { "event-type": "Paid" } }]);
   const deliveries = await byDefault.take(2);
   const read = deliveries.map(({ received }) => received as Message);
@@ -236,7 +236,7 @@ test("ids: the producer's where there is one, else the SNS MessageId, else the q
   await byDefault.ack(...deliveries);
   await byDefault.stop();
 
-  const chosen = await inHand(t, sqs({ ...queue, identity }));
+  const chosen = await inHand(t, sqs({ ...reaching(queue), identity }));
   await queue.send([body("e1"), "{}"]);
   const [first, second] = await chosen.take(2);
   assert.deepEqual([idOf(first!), idOf(second!)].sort(), ["e1", "no-identity"]);
@@ -249,7 +249,7 @@ test("the start says what is wrong: no such queue, nobody there, a queue that gi
   const queue = await testQueue(t, { maxReceiveCount: 3 });
   if (queue === undefined) return;
   const start = (options: { client?: typeof queue.client; queueUrl?: string }): Promise<unknown> =>
-    inHand(t, sqs({ ...queue, identity, ...options }));
+    inHand(t, sqs({ ...reaching(queue), identity, ...options }));
   await assert.rejects(start({ queueUrl: `${queue.queueUrl}-none` }), (error: InboxError) => {
     assert.equal(error.code, "source-failed");
     assert.match(error.message, /^sqs:test-\w+-none cannot be received from: .*create the queue/);
@@ -257,7 +257,7 @@ test("the start says what is wrong: no such queue, nobody there, a queue that gi
   });
   const away = clientOf(t, { ...queue.facts, endpoint: "http://127.0.0.1:1" });
   await assert.rejects(start({ client: away }), /cannot be received from: ECONNREFUSED\.$/);
-  const hand = await inHand(t, sqs({ ...queue, identity }));
+  const hand = await inHand(t, sqs({ ...reaching(queue), identity }));
   assert.match(
     hand.warnings.join("\n"),
     /dead-letter queue after 3 deliveries.*maxReceiveCount to 10 or more/,
@@ -327,7 +327,7 @@ test("a queue that is gone is asked for a minute, as a new one may not be seen a
 test("lag is what waits at the queue and what is in hand", async (t) => {
   const queue = await testQueue(t);
   if (queue === undefined) return;
-  const hand = await inHand(t, sqs({ ...queue, identity }), { maxInHand: 5 });
+  const hand = await inHand(t, sqs({ ...reaching(queue), identity }), { maxInHand: 5 });
   await queue.send(ids(20).map((id) => body(id)));
   await hand.take(5);
   assert.equal(await hand.source.lag!(), 20);
@@ -368,7 +368,7 @@ test("a stop lets the last poll end, so that no message goes to a process that i
       return queue.client.send(command).finally(() => isPoll && openPolls--);
     },
   };
-  const run = inbox.run(sqs({ ...queue, client, identity }), recordEffect);
+  const run = inbox.run(sqs({ ...reaching(queue), client, identity }), recordEffect);
   while (openPolls === 0) await new Promise((resolve) => setTimeout(resolve, 10));
   await run.stop();
   assert.equal(openPolls, 0);

@@ -129,3 +129,6 @@ async function attributesOf(client: SQSClient, queueUrl: string): Promise<Record
 
 /** A body with its id, as `formats.sqs({ idPath: "/id" })` reads it. */
 export const body = (id: string, more: object = {}): string => JSON.stringify({ id, ...more });
+
+/** The options by which a source reaches a queue. */
+export const reaching = ({ client, queueUrl }: Queue) => ({ client, queueUrl });

@@ -170,7 +170,7 @@ test("a broker that refuses to tell, and a client that cannot ask, are warnings 
   ]);
   assert.equal(said.length, 4);
   for (const [i, expected] of [
-    /orders \(Not authorized to access topics\).* Allow this user DescribeConfigs .*set `kept` in the options/,
+    /orders \(Not authorized to access topics\).* Allow this user DescribeConfigs .*set `kept` on the route/,
     /fake cannot ask.*enough\. To tell it, set `kept`/,
     /has no retention\.ms or no segment\.ms/,
     /Not authorized.* Allow this user requests to \$JS\.API\.STREAM\.INFO\.orders/,
