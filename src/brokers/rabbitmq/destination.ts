@@ -39,7 +39,7 @@ export interface RabbitmqDestinationOptions extends SourceOption, PlainOption, D
    *
    * @remarks
    * If it is true, and the exchange and the routing key are fixed, a missing binding makes the relay back off instead of
-   * sending effects to quarantine. A missing exchange is always an error.
+   * sending effects to quarantine. A missing exchange is always an error, and so is a missing `queue`.
    */
   readonly mandatory?: boolean | undefined;
   /**
@@ -87,8 +87,6 @@ export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destin
   if ((queue === undefined) === (exchange === undefined)) {
     throw invalidOption("Set either queue, or exchange with routingKey.");
   }
-  if (!mandatory && !exchange)
-    throw invalidOption("mandatory: false needs an exchange, because a queue that you name must exist.");
   // A receiver that compares ids would drop every message but the first.
   if (typeof properties !== "function" && wireProperties(properties).messageId !== undefined && !plain)
     throw invalidOption("properties.messageId would give all messages one id. Make properties a function.");

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import test from "node:test";
 import { rabbitmqDestination, type RabbitmqDestinationOptions } from "../../../src/relay.ts";
 import { isRefused, kindOf, type Answer } from "../../../src/relay/answer.ts";
@@ -44,9 +43,7 @@ test("mandatory: false does not hide a missing exchange or queue", async (t) => 
   const options = { client: clientOf(at.url), mandatory: false };
   const missing = `${at.queue}-missing`;
   assert.equal(kindOf(await deliverer(t, { ...options, exchange: missing })()), "again");
-  const warning = once(process, "warning");
   assert.equal(kindOf(await deliverer(t, { ...options, queue: missing })()), "again");
-  assert.match(String(await warning), /mandatory: false needs an exchange/);
 });
 
 test("properties arrive, and a wrong property refuses only its effect", async (t) => {
