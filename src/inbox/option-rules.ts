@@ -21,23 +21,23 @@ const dayMs = 86_400_000;
 
 /** The rule of a consumer's name. */
 export const aConsumerName: Rule = (name, field) => {
-  checkConsumer(field, name as string);
-  refuseInvisible(field, name as string);
+  checkConsumer(field, name);
+  refuseInvisible(field, name);
 };
 
 /** The rule of the option `outbox`. */
 export const anOutbox: Rule = anObjectWith<OutboxSettings>({
   producer(name, field) {
-    refuseInvisible(field, name as string);
-    checkName(field, name as string, maxProducerBytes);
+    refuseInvisible(field, name);
+    checkName(field, name, maxProducerBytes);
   },
   headers: aFunction,
 });
 
 /** The options that an engine takes from its consumer. Those with `anything` are checked by the function that reads them. */
 export const engineRules: OptionRules<Omit<InboxOptions, "store" | "consumer" | "payloadSchema">> = {
-  formerConsumer: (name, field) => checkConsumer(field, name as string),
-  handlerVersion: (version, field) => checkName(field, version as string, 128),
+  formerConsumer: (name, field) => checkConsumer(field, name),
+  handlerVersion: (version, field) => checkName(field, version, 128),
   orm: anything,
   around: mustBe("a function: (context, next) => next()", (value) => typeof value === "function"),
   protect: aProtection,

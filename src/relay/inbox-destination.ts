@@ -31,11 +31,11 @@ const rules: OptionRules<InboxDestinationOptions> = {
   ...destinationRules,
   store: required(checkStore),
   consumer: required((name, field) => {
-    refuseInvisible(field, name as string);
-    checkConsumer(field, name as string);
+    refuseInvisible(field, name);
+    checkConsumer(field, name);
   }),
   route(name, field) {
-    if (name !== "") checkName(field, name as string, 128);
+    if (name !== "") checkName(field, name, 128);
   },
   fingerprint: anything,
 };

@@ -168,7 +168,7 @@ test("it rejects with busy if an old snapshot on the only connection cannot see 
 
 test("the work gets the result of validate, and a payload that does not fit goes to quarantine", async (t) => {
   const validate = z.object({ cents: z.int() }).transform(({ cents }) => cents / 100);
-  const { join, admin } = await orders(t, { validate } as object);
+  const { join, admin } = await orders(t, { validate });
   const fitting = await join({ ...message("a"), payload: '{"cents":250}' }, ({ data }) => data);
   assert.deepEqual(fitting, { outcome: "applied", result: 2.5 });
   assert.equal((await join(message("b"), mustNotRun)).outcome, "rejected");

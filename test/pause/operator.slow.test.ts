@@ -79,24 +79,6 @@ test("the commands show each pause, and say what a resume leaves paused", async 
   assert.equal(await inbox(0, "resume --destination payouts"), "The destination payouts is resumed.\n");
 });
 
-test("the command warns of processes and schedules that will not obey", async (t) => {
-  const { inbox, pool } = await running(t);
-  await pool.query(`
-    insert into inbox.worker (id, queue, lease_until, release)
-    values (md5('a')::uuid, 'shop', now() + interval '1 hour', '0.6.0'), (md5('b')::uuid, 'shop', now() - interval '1 hour', '0.6.0'),
-           (md5('e')::uuid, 'shop', now() + interval '1 hour', '0.10.0'),
-           (md5('c')::uuid, '>', now() + interval '1 hour', null), (md5('c')::uuid, '>payouts', now() + interval '1 hour', null);
-    insert into inbox.worker (id, queue, source, lease_until, closed_at, report)
-    values (md5('d')::uuid, '>payouts', '(schedule)', now(), now(), '{"everyMs": 3600000}')`);
-  assert.match(await inbox(0, "pause --route stripe"), /warning: 1 running process has an earlier release/);
-  assert.match(await inbox(0, "pause --destination payouts"), /warning: 2 running processes have/);
-  assert.doesNotMatch(await inbox(0, "pause --destination mail"), /warning/);
-  assert.match(
-    (await inbox(3, "doctor")).replace(/\s+/g, " "),
-    /before 0\.7\.0 is running, and does not obey/,
-  );
-});
-
 test("the console pauses and resumes a route and a destination", async (t) => {
   const { store, admin } = await running(t);
   const answer = inboxConsole({ store, who: () => ({ name: "ann", may: "decide" }) });

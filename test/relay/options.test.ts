@@ -10,7 +10,7 @@ const deliver = () => sent();
 test("a misspelt option of a relay, a destination, a webhook or a service throws, and names the right one", async (t) => {
   const { pool, schema, store, commit } = await testOutbox(t);
   const define = (more: object): Consumer =>
-    defineConsumer({ name: "orders", pool, schema, destinations: { there: deliver }, ...more } as never);
+    defineConsumer({ name: "orders", pool, schema, destinations: { there: deliver }, ...more });
   const webhook = (more: object) =>
     define({ routes: { hook: { format: "stripe", webhook: { verify: false, ...more }, handler() {} } } });
   const quietly = { port: false, signals: false } as const;

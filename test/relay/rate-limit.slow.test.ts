@@ -39,7 +39,7 @@ test("a wrong limit is refused when the relay is made", async (t) => {
   assert.throws(relayWith(100), /needs an object/);
   assert.throws(relayWith({ max: 0 }), /rateLimit.max must be a whole number/);
   assert.throws(relayWith({ max: 1, perMs: 60 }), /rateLimit.perMs must be a whole number from 1000/);
-  assert.throws(relayWith({ max: 1, perMS: 60_000 }), /Did you mean rateLimit.perMs/);
+  assert.throws(relayWith({ max: 1, perMS: 60_000 }), /Did you mean perMs/);
 });
 
 test("the database allows a tenth at once, the whole in a period, and follows a clock that goes back", async (t) => {

@@ -65,7 +65,7 @@ const relayTo = (email: OwnDestination["deliver"], more: Partial<OwnDestination>
     defineConsumer({
       ...common,
       name: "mailer",
-      destinations: { email: { deliver: email, ...more } as OwnDestination },
+      destinations: { email: { deliver: email, ...more } },
     }),
   );
 

@@ -308,7 +308,7 @@ test("options that would be unsafe or wrong are refused by the start at the late
   const { pool, schema } = await testInbox(t);
   async function start({ format = "cloudevents", ...webhook }: { format?: string }): Promise<void> {
     const routes = { events: { format, webhook, handler: record } };
-    await using consumer = defineConsumer({ name: "accounting", pool, schema, routes } as never);
+    await using consumer = defineConsumer({ name: "accounting", pool, schema, routes });
     await consumer.start({ port: false, signals: false });
   }
   const wrong: readonly (readonly [object, RegExp])[] = [

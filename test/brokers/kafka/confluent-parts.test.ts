@@ -220,7 +220,7 @@ test("its client is not ended while it is asked for offsets, and is not asked af
   const { facts } = testIntake({ deliver: () => Promise.resolve(), end: () => undefined });
   const client = confluent({ KafkaConsumer: Consumer, Producer: class {} }, {});
   const session = await client.open({ topics: ["t"], groupId: "g", facts }, {} as ClientEvents);
-  const asked = assert.rejects(session.groupOffsets!(), /timed out/);
+  const asked = assert.rejects(session.groupOffsets(), /timed out/);
   const closed = session.close();
   for (let turns = 0; turns < 10; turns++) await new Promise((resolve) => setImmediate(resolve));
   seen.push("answer");

@@ -117,7 +117,7 @@ test("what can never be handled, and what the schema does not read, is in quaran
             ? { issues: [{ message: "refused" }] }
             : { value },
       },
-    } as never,
+    },
   });
   const log = await taken(one.take("log"));
   const settled = await one.deliver(log, upTo(12));

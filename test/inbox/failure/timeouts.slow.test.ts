@@ -74,7 +74,7 @@ test("429 from a service uses no attempt, unless attempts are stated or it is th
   let ids = 0;
   let thrown: unknown;
   const throwing: MessageHandler = ({ id }) =>
-    id.startsWith("good") ? undefined : Promise.reject(thrown as Error);
+    id.startsWith("good") ? undefined : Promise.reject(thrown);
   const attemptsAfter = async (error: unknown, one = inbox) => {
     thrown = error;
     await one.process(message(`good ${++ids}`), throwing);

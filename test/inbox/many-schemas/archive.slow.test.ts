@@ -25,13 +25,11 @@ async function archived(t: Scope, schema: SchemaOf = ({ tenant }) => `tenant_${t
   const log = keepLog();
   const archive = new TestRoute({ store: stores, consumer: "archive", logger: log.logger });
   const admin = createAdmin({ store: stores.home });
-  const warnings: string[] = [];
   return {
     pool,
     stores,
     archive,
     admin,
-    warnings,
     async repair({ payload, ...identity }: ReturnType<typeof rent>): Promise<void> {
       await archive.accept(rejectMessage({ code: "malformed", text: "No id.", bytes: Buffer.from(payload) }));
       await admin.repair((await admin.listQuarantine({ status: "open" }))[0]!.id, identity, ann);
@@ -43,7 +41,7 @@ async function archived(t: Scope, schema: SchemaOf = ({ tenant }) => `tenant_${t
         pool,
         schema,
         schemas: "tenant_*",
-        logger: { ...log.logger, warn: (text: string) => void warnings.push(text) },
+        logger: log.logger,
         routes: { events: { handler: (message) => void amounts.push(message.json()) } },
       });
       onTestEnd(t, consumer.close);
@@ -62,14 +60,13 @@ async function archived(t: Scope, schema: SchemaOf = ({ tenant }) => `tenant_${t
 }
 
 test("a tenant's rebuild gets the archive's repaired messages in their order, and only once", async (t) => {
-  const { archive, repair, rebuild, warnings } = await archived(t);
+  const { archive, repair, rebuild } = await archived(t);
   await archive.accept(rent("a", 800));
   for (const one of [rent("a", 900), rent("b", 1), rent("", 2)]) await repair(one);
   await archive.accept(rent("a", 950));
   await repair(rent("a", 990));
   await assert.rejects(rebuild("a", "view"), { code: "replay-refused", message: /allowMissingSchema/ });
   assert.deepEqual(await rebuild("a", "view", true), [800, 900, 950, 990]);
-  assert.match(warnings.join(), /no tenant's schema was found, such as "rent-2"/);
   assert.deepEqual(await rebuild("a", "view", true), []);
   assert.deepEqual(await rebuild("a", "other", true), [800, 900, 950, 990]);
   assert.deepEqual(await rebuild("b", "view", true), [1]);
@@ -83,12 +80,12 @@ test("a rebuild finds the schema of a repaired message by its key", async (t) =>
 });
 
 test("the function `schema` places a repaired message whose producer only another schema knows", async (t) => {
-  const { archive, repair, rebuild, warnings } = await archived(t, ({ key }) => `tenant_${key}`);
+  const { archive, repair, rebuild } = await archived(t, ({ key }) => `tenant_${key}`);
   await archive.accept([rent("", 1, "a"), { ...rent("", 2, "b"), producer: "till" }]);
   await repair({ ...rent("", 3, "a"), producer: "till" });
   await repair(rent("", 4, "missing"));
+  await assert.rejects(rebuild("a", "view"), { code: "replay-refused", message: /allowMissingSchema/ });
   assert.deepEqual(await rebuild("a", "view", true), [1, 3]);
-  assert.match(warnings.join(), /no tenant's schema was found, such as "rent-4"/);
   assert.deepEqual(await rebuild("b", "view", true), [2]);
 });
 

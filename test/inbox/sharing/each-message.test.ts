@@ -77,7 +77,7 @@ test("a payload schema that reads the database sees all messages before its own"
   const validate = (value: unknown) =>
     value === odd ? committed(one).then((n) => ({ value: n })) : { value };
   const inbox = one.inboxWith({
-    validate: { "~standard": { version: 1, vendor: "test", validate } } as never,
+    validate: { "~standard": { version: 1, vendor: "test", validate } },
   });
   const seen: unknown[] = [];
   await inbox.processBatch(messages, (given) => {

@@ -188,7 +188,7 @@ test("a correction that two operators run at once is one transition for each mes
   const policy = { ...correct, effects: "send" } as const;
   const handler: ReplayMessageHandler = async (message, { tx, outbox }) => {
     await tx.query("insert into done values ('fix', $1)", [message.id]);
-    outbox.send({ destination: "refund", payload: message.id });
+    outbox.send({ destination: "mail", payload: message.id });
   };
   const runs = ["ann", "bob"].map((by) => replay({ policy, source, handler, by }).finished);
   const reports = await Promise.all(runs);
