@@ -349,7 +349,7 @@ test("the doctor finds each planted fault, and nothing else", async (t) => {
       assert.deepEqual([code, finding?.code, finding?.commands], [3, "consumer-stopped", []]);
       assert.match(
         (await run()).stdout,
-        /^consumer-stopped: No process is running for "accounting" \(1 message, for \d+m\)\.\n  \w/,
+        /^consumer-stopped: No process is running for "accounting" \(1 message of the route events, for \d+m\)\.\n  \w/,
       );
 
       // Too few effects for relays to pause the destination.
