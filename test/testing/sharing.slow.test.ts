@@ -12,17 +12,17 @@ async function sharingCase(subject: Subject): Promise<void> {
 }
 
 test("the sharing case puts all messages into one transaction, up to maxBatch", async () => {
-  for (const [route, expected] of [
-    [{ maxTransactionMs: 1 }, [10]],
-    [{ maxBatch: 7 }, [7, 3]],
-    [{ transactions: "own" }, []],
+  for (const [declared, expected] of [
+    [{ options: { maxTransactionMs: 1 } }, [10]],
+    [{ options: { maxBatch: 7 } }, [7, 3]],
+    [{ route: { transactions: "own" } }, []],
   ] as const) {
     const sizes: number[] = [];
     const handler = batch(({ length }) => {
       if (length > 1) sizes.push(length);
       return sql`update account set balance = balance + ${length}`;
     });
-    await sharingCase({ handler, route });
+    await sharingCase({ handler, ...declared });
     assert.deepEqual(sizes, expected);
   }
 });

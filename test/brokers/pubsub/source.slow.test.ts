@@ -100,6 +100,7 @@ test("the recipe for Cloud Storage applies each event once, whatever its message
   await topic.publish([...events, ...events]);
   const recipe = exampleFile("recipes/cloud-storage.ts");
   const program = `
+    const { default: pg } = await import("pg");
     const { PubSub } = await import("@google-cloud/pubsub");
     const { defineConsumer, sql, subscribe } = await import("transactional-inbox");
     const { pubsub } = await import("transactional-inbox/pubsub");
@@ -107,6 +108,7 @@ test("the recipe for Cloud Storage applies each event once, whatever its message
     subscribe("outcome", () => settled++);
     const service = await defineConsumer({
       name: "scans",
+      pool: (connectionString) => new pg.Pool({ connectionString }),
       routes: {
         files: {
           source: (route) => pubsub({ ...route, client: new PubSub(), subscription: process.env.SUBSCRIPTION }),

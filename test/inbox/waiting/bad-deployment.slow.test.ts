@@ -97,7 +97,7 @@ test("bad messages among good ones never open the breaker, however often they ar
 test("the breaker stays open if a few messages succeed, and gives up after its time", () => {
   const { clock, breaker, fail } = breakerWithClock();
   breaker.applied("good");
-  for (let i = 1; i <= 30; i++) assert.equal(fail(i), i >= 10);
+  for (let i = 1; i <= 30; i++) assert.equal(fail(i), i >= 5);
   breaker.applied("good");
   assert.deepEqual([fail(1), breaker.takesAll], [true, false]);
   clock.now = 60_000;
