@@ -92,7 +92,6 @@ test("commands work in a project that has postgres.js 3.4.5 and no pg", async (t
   const files = {
     "node_modules/transactional-inbox/package.json": '{ "type": "module", "exports": "./index.js" }',
     "events.ndjson": '{ "specversion": "1.0", "id": "a", "source": "shop", "type": "ordered", "data": {} }\n',
-    "handler.mjs": `export default ({ id }, { tx }) => tx.query("insert into ${schema}.orders values ($1)", [id]);`,
     "consumer.mjs": `
       import postgres from "postgres";
       import { defineConsumer, joined } from "transactional-inbox";
@@ -111,7 +110,6 @@ test("commands work in a project that has postgres.js 3.4.5 and no pg", async (t
   const common = ["migrate", "status", "doctor", "quarantine list"];
   for (const line of [
     ...common.flatMap((command) => [command, `${command} --module consumer.mjs`]),
-    "run handler.mjs --source events.ndjson --consumer books",
     "run consumer.mjs --source events.ndjson",
   ]) {
     const { code, stdout, stderr } = await finished(start(`${line} --json`));
@@ -119,7 +117,7 @@ test("commands work in a project that has postgres.js 3.4.5 and no pg", async (t
     assert.ok(code === 0 || (code === 3 && line.startsWith("doctor")), `${line}: ${stderr}`);
     assert.doesNotThrow(() => JSON.parse(stdout || "[]"), `${line}: ${stdout}`);
   }
-  assert.equal((await pool.query("select from orders")).rowCount, 2);
+  assert.equal((await pool.query("select from orders")).rowCount, 1);
 
   for (const line of ["console --port 0", "console consumer.mjs --port 0"]) {
     const child = start(line);

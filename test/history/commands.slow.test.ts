@@ -66,7 +66,7 @@ test("the commands of docs/operations/replay.md correct two hours and fill a vie
   for (const flag of ["--since", "--from"]) {
     assert.match(await inbox(`${rebuild} --dry-run ${flag} 2001-01-01`), /from 2001-01-01/);
     assert.match(
-      await inbox(`inbox replay plan --of a --stored c ${flag} 2001-01-01`, 2),
+      await inbox(`${rebuild.replace("--history", "--stored c")} --dry-run ${flag} 2001-01-01`, 2),
       /--kafka or --history/,
     );
   }

@@ -46,7 +46,6 @@ for (const order of ["park-key", "block"] as const) {
       { inboxWith },
       {
         ...stripe,
-
         handler: billing,
       },
     );
@@ -65,7 +64,7 @@ for (const order of ["park-key", "block"] as const) {
   });
 }
 
-test("with keepFailed, later webhooks wait while a failed one has attempts left, and then pass it", async (t) => {
+test("later webhooks wait for one that 0.12.0 stored with keepsOrder while it has attempts left, and then pass it", async (t) => {
   const { inbox, inboxWith, store, pool, effects } = await testInbox(t);
   const admin = createAdmin({ store });
   const tried: string[] = [];
@@ -77,6 +76,9 @@ test("with keepFailed, later webhooks wait while a failed one has attempts left,
   await inboxWith({}).work(() => undefined, { untilDrained: true }).finished;
   await admin.pause(inbox.consumer, decision);
   for (const id of ["paid", "created"]) await post(testReceiver({ inboxWith }, { ...stripe, handler }), id);
+  await pool.query(
+    String.raw`update waiting set headers = replace(headers, '{\"source', '{\"keepsOrder\":true,\"source')`,
+  );
   await admin.resume(inbox.consumer, decision);
   await using _work = testReceiver({ inboxWith }, { ...stripe, handler }).work();
   await until(async () => (await effects())["created"] === 1);
@@ -177,12 +179,11 @@ test("webhooks as 0.4.0 stored them, with or without their request, do not block
 
 test("a webhook that a handler passes to another consumer keeps its order there", async (t) => {
   const { inboxWith, effects, quarantined } = await testInbox(t);
-  const other = inboxWith({ consumer: "other" });
+  const other = inboxWith({ consumer: "other", route: "passed-on" });
   const receiver = testReceiver(
     { inboxWith },
     {
       ...stripe,
-
       handler: async (message) => void (await other.accept(message)),
     },
   );
