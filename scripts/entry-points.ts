@@ -1,16 +1,22 @@
 import { readFileSync } from "node:fs";
 import { basename, resolve } from "node:path";
 
-const { compilerOptions } = JSON.parse(
-  readFileSync(resolve(import.meta.dirname, "../tsconfig.json"), "utf8"),
-) as { compilerOptions: { paths: Readonly<Record<string, readonly [string]>> } };
+/** Returns the entry points of the checkout in this folder. Its `tsconfig.json` lists them. */
+export function entryPointsIn(folder: string): Readonly<Record<string, string>> {
+  const { compilerOptions } = JSON.parse(readFileSync(resolve(folder, "tsconfig.json"), "utf8")) as {
+    compilerOptions: { paths: Readonly<Record<string, readonly [string]>> };
+  };
+  return Object.fromEntries(
+    Object.entries(compilerOptions.paths).map(([name, [source]]) => [
+      name === "transactional-inbox" ? "index" : basename(name),
+      source,
+    ]),
+  );
+}
 
-/** What users import, such as `kafka` for `transactional-inbox/kafka`, and its source file. `tsconfig.json` lists them. */
-export const entryPoints: Readonly<Record<string, string>> = Object.fromEntries(
-  Object.entries(compilerOptions.paths).map(([name, [source]]) => [
-    name === "transactional-inbox" ? "index" : basename(name),
-    source,
-  ]),
+/** What users import, such as `kafka` for `transactional-inbox/kafka`, and its source file. */
+export const entryPoints: Readonly<Record<string, string>> = entryPointsIn(
+  resolve(import.meta.dirname, ".."),
 );
 
 /**

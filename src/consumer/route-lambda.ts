@@ -8,11 +8,8 @@ import { invalidOption } from "../errors.ts";
 import { aFlag, checkOptions } from "../util/options/option-rules.ts";
 import { openRouteOf, type Route } from "./route.ts";
 
-/** The options of `sqsLambda` for a route. The format and the tenant are the route's. */
-export type RouteLambdaOptions = Pick<SqsLambdaOptions, "reportBatchItemFailures">;
-
 /** Returns a Lambda function for a route. It opens the consumer at its first event. Throws `invalid-option`. */
-export function routeLambda(route: Route, options: RouteLambdaOptions = {}): SqsLambda {
+export function routeLambda(route: Route, options: SqsLambdaOptions = {}): SqsLambda {
   if (typeof route.process !== "function")
     throw invalidOption('sqsLambda needs a route of the consumer, such as accounting.route("payments").');
   checkOptions("sqsLambda: ", options, { reportBatchItemFailures: aFlag });

@@ -1,6 +1,5 @@
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
-import type * as scripts from "../../scripts/entry-points.ts";
+import { entryPointsIn } from "../../scripts/entry-points.ts";
 import type * as io from "../../src/cli/io.ts";
 import type * as redact from "../../src/cli/output/redact.ts";
 import type * as program from "../../src/cli/program.ts";
@@ -15,9 +14,9 @@ export type Names = ReadonlyMap<string, readonly string[]>;
 /** Returns what a release exports. */
 export async function apiOf(commit: Released): Promise<Names> {
   const folder = releasedPackage(commit);
-  const list = pathToFileURL(join(folder, "scripts/entry-points.ts")).href;
-  const { entryPoints } = (await import(list)) as typeof scripts;
-  const files = Object.entries(entryPoints).map(([name, file]) => [name, join(folder, file)] as const);
+  const files = Object.entries(entryPointsIn(folder)).map(
+    ([name, file]) => [name, join(folder, file)] as const,
+  );
   return apiNames(Object.fromEntries(files));
 }
 

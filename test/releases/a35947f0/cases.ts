@@ -65,7 +65,10 @@ export const sinceA35947f0: Readonly<Record<string, (shop: Shop) => Promise<void
   async "messages that wait for a failing handler"(shop) {
     const waiting = await shop.admin.listWaiting({ consumer: "broken" });
     assert.deepEqual(
-      [waiting.length, waiting.filter(({ code }) => code === "consumer-failing").length],
+      [
+        waiting.length,
+        waiting.filter(({ code, attempts }) => code === "consumer-failing" && attempts === 0).length,
+      ],
       [30, 13],
     );
     const ids = await run(shop, "broken", { source: "queue:orders", as: "broken", total: 30 });

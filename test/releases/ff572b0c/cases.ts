@@ -6,11 +6,11 @@ const times = { timeLimitMs: 120_000 };
 
 /** What the dumps of ff572b0c and of all later releases also hold. */
 export const sinceFf572b0c: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
-  async "dead letters that still wait"(shop) {
+  async "a dead letter that still waits"(shop) {
     const letters: unknown[] = [];
     await using returns = openReturns(shop, shop.book("returns"), letters);
     await returns.runDue(times);
-    assert.deepEqual(letters.sort(), ["given-up", "rejected"]);
+    assert.deepEqual(letters.sort(), ["rejected"]);
     assert.deepEqual(await shop.booked("returns"), []);
   },
   async "a message that an operator has given up on can be retried"(shop) {

@@ -5,7 +5,7 @@ import { openReturns } from "./returns.ts";
 
 /** Stores what the cases in this folder look for. */
 export const fill: Fill = {
-  async "a message that an operator has given up on, a rejected one, and their dead letters"(shop) {
+  async "a message that an operator has given up on, and a rejected one with its dead letter"(shop) {
     await using returns = openReturns(shop, ({ id }) => (id === "rejected" ? reject() : notNow()));
     await returns.route("parcels").accept(payment("given-up"));
     await returns.runDue({ timeLimitMs: 120_000 });
