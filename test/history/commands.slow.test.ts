@@ -74,11 +74,11 @@ test("the commands of docs/operations/replay.md correct two hours and fill a vie
   await inbox(rebuild);
   assert.deepEqual(await bookings(), ["1", "2", "3", "4", "5"]);
   assert.match(await inbox(`${rebuild} --stored archive`, 2), /Say where the messages come from/);
-  assert.match(await inbox("inbox replay run --dry-run --of a --rebuild-as b --history", 2), /Add --module/);
   assert.match(
-    await inbox("inbox replay run --dry-run --of a --rebuild-as b --stored c --type x", 2),
-    /need --history/,
+    await inbox("inbox replay run --dry-run --of a --rebuild-as b --history", 2),
+    /Give its module with --module/,
   );
+  assert.match(await inbox(`${rebuild.replace("--history", "--stored c")} --type x`, 2), /need --history/);
 });
 
 const correctionFiles = {

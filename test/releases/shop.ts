@@ -111,20 +111,26 @@ export function openShop({ pool, schema }: TestDatabase, keys: PayloadKeys = pay
       );
       return messages;
     },
-    async request(effect: {
-      destination: string;
-      id: string;
-      tenant?: string;
-      key?: string;
-      json?: string;
-    }): Promise<void> {
+    async request(
+      effect: {
+        destination: string;
+        id: string;
+        tenant?: string;
+        key?: string;
+        json?: string;
+      },
+      producer = "shop",
+    ): Promise<void> {
       const client = await pool.connect();
       try {
         await client.query("begin");
-        await declare("shop", { destinations: { [effect.destination]: () => sent() } }).outbox.send(client, {
-          json: { amount: 5 },
-          ...effect,
-        });
+        await declare(producer, { destinations: { [effect.destination]: () => sent() } }).outbox.send(
+          client,
+          {
+            json: { amount: 5 },
+            ...effect,
+          },
+        );
         await client.query("commit");
       } finally {
         client.release(true);

@@ -66,8 +66,8 @@ export const sinceA60baeff: Readonly<Record<string, (shop: Shop) => Promise<void
     );
   },
   async "a destination's history goes on, even with a relay that does not declare it"(shop) {
-    await using open = openCourier(shop);
-    await open.order("tracking", "returned");
+    // The relay of the shop has no payload keys, so the courier requests this one without them.
+    await shop.request({ destination: "tracking", id: "returned" }, "courier");
     await shop.send("tracking", 1);
     assert.deepEqual(await kept(shop.admin, { destination: "tracking" }), [
       "packed sent",
