@@ -27,13 +27,13 @@ const rounds = 3;
 const startsInRound = 5;
 
 /** `npm run bench -- cold-start`: the processor time of a program's imports, and the size of its minified bundle. It measures `dist`, so build first. */
-export async function benchColdStart(node: string): Promise<void> {
+export async function benchColdStart(): Promise<void> {
   installPgBoss();
   const files = writePrograms();
   const times = files.map((): number[] => []);
   for (let round = 0; round < rounds; round++) {
     for (const [at, file] of files.entries())
-      times[at]!.push(median(Array.from({ length: startsInRound }, () => importMs(node, file))));
+      times[at]!.push(median(Array.from({ length: startsInRound }, () => importMs(file))));
   }
   const sizes = await Promise.all(files.map(bundleBytes));
   const table = new Table({
@@ -69,12 +69,14 @@ function writePrograms(): readonly string[] {
 }
 
 /** In a new process, without what Node.js itself needs to start. */
-function importMs(node: string, file: string): number {
+function importMs(file: string): number {
   const code = `const before = process.cpuUsage();
     await import(process.argv[1]);
     const { user, system } = process.cpuUsage(before);
     console.log((user + system) / 1000);`;
-  return Number(execFileSync(node, ["--input-type=module", "-e", code, file], { encoding: "utf8" }));
+  return Number(
+    execFileSync(process.execPath, ["--input-type=module", "-e", code, file], { encoding: "utf8" }),
+  );
 }
 
 /** One file with all that the program can ever load. */

@@ -1,4 +1,4 @@
-import { execFileSync, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { bundle } from "../scripts/bundle.ts";
@@ -14,7 +14,7 @@ if (first === undefined || first.startsWith("-")) {
   await benchAfterCrash();
 } else if (first === "cold-start") {
   const { benchColdStart } = await import("./cold-start.ts");
-  await benchColdStart(newerNode());
+  await benchColdStart();
 } else if (first === "recovery") {
   const { benchRecovery } = await import("./recovery/main.ts");
   await benchRecovery(others);
@@ -42,11 +42,4 @@ if (first === undefined || first.startsWith("-")) {
     process.exitCode = code ?? (signal === null ? 1 : 128);
   });
   process.on("SIGINT", () => child.kill("SIGINT"));
-}
-
-/** This Node.js if it is new enough for what the inbox is compared with, or else one from the registry. */
-function newerNode(): string {
-  if (Number(process.versions.node.split(".")[0]) >= 24) return process.execPath;
-  const ask = ["-y", "-p", "node@24", "node", "-p", "process.execPath"];
-  return execFileSync("npx", ask, { encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] }).trim();
 }

@@ -15,7 +15,7 @@ export const forNode = {
   bundle: true,
   platform: "node",
   format: "esm",
-  target: "node20",
+  target: "node26",
   packages: "external",
 } as const;
 

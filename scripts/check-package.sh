@@ -53,7 +53,7 @@ node --input-type=module -e '
   if (!(await prometheus().page()).includes("inbox_messages_total")) throw new Error("The metrics lack messages.");
   console.log(`entry point: ${Object.keys(inbox).length} exports`);
 '
-# With require, on each supported version of Node. Node takes the ES module, and other tools the CommonJS files.
+# With require. Node takes the ES module, and other tools the CommonJS files.
 common='
   const { defineConsumer, formats } = require("transactional-inbox");
   if (require("./node_modules/transactional-inbox/dist/cjs/index.js").defineConsumer === defineConsumer) throw new Error("Two copies were expected.");
@@ -62,7 +62,6 @@ common='
 '
 node --input-type=commonjs -e "$common"
 node --no-experimental-require-module --input-type=commonjs -e 'require("transactional-inbox").formats.json({ idPath: "/id", producer: "shop" })'
-npx -y -p node@22 node --input-type=commonjs -e "$common"
 npx --no-install inbox --version
 npx --no-install inbox --help >help.txt
 grep -q "inbox run" help.txt

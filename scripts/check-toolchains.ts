@@ -1,4 +1,4 @@
-// Runs a service and a command from the packed file in each project of toolchain-projects.ts, on Node.js 20 and 24.
+// Runs a service and a command from the packed file in each project of toolchain-projects.ts.
 // Needs a build in dist/. The projects share one installation.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -21,6 +21,7 @@ const tools = [
   "@nestjs/typeorm",
   "@types/node",
   "@types/pg",
+  "@typescript/native",
   "amqplib",
   "pg",
   "postgres",
@@ -41,14 +42,12 @@ try {
   cpSync(join(work, "node_modules/transactional-inbox/examples/nestjs"), join(work, "example"), {
     recursive: true,
   });
-  for (const major of [20, 24]) {
-    const node = await nodeOf(major);
-    await run(join(work, "example"), [node, inbox, "migrate", "--module", "consumer.ts"]);
-    for (const [name, { start, modules }] of Object.entries(projects)) {
-      await book(name, [node, ...start]);
-      for (const module of modules) await book(name, [node, inbox, "run", module, "--source"]);
-      console.log(`${name} on Node.js ${major}: fine`);
-    }
+  const node = process.execPath;
+  await run(join(work, "example"), [node, inbox, "migrate", "--module", "consumer.ts"]);
+  for (const [name, { start, modules }] of Object.entries(projects)) {
+    await book(name, [node, ...start]);
+    for (const module of modules) await book(name, [node, inbox, "run", module, "--source"]);
+    console.log(`${name}: fine`);
   }
 } finally {
   await client.end();
@@ -70,7 +69,7 @@ async function write(name: string, { files, isBuilt, isMinified }: Project): Pro
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, typeof text === "string" ? text : JSON.stringify(text));
   }
-  if (isBuilt) await run(join(work, name), [process.execPath, "../node_modules/typescript/bin/tsc"]);
+  if (isBuilt) await run(join(work, name), [process.execPath, "../node_modules/@typescript/native/bin/tsc"]);
   if (isMinified === true)
     await build({
       absWorkingDir: join(work, name),
@@ -81,12 +80,6 @@ async function write(name: string, { files, isBuilt, isMinified }: Project): Pro
       platform: "node",
       format: "esm",
     });
-}
-
-async function nodeOf(major: number): Promise<string> {
-  if (process.version.startsWith(`v${major}.`)) return process.execPath;
-  const { stdout } = await run(work, ["npx", "-y", "-p", `node@${major}`, "node", "-p", "process.execPath"]);
-  return stdout.trim().split("\n").at(-1)!;
 }
 
 /** Gives a program a file with a new message and its copy. The message must be booked once, and the module must run once. */

@@ -28,10 +28,10 @@ install_kafka() {
 
 # A build of Confluent's client works with one version of Node's interface.
 install_confluent() {
-  local confluent
-  confluent=$kept/confluent-$(node -p process.versions.modules)
+  local confluent version=1.11
+  confluent=$kept/confluent-$version-$(node -p process.versions.modules)
   if ! (cd "$confluent" 2>/dev/null && node -e 'require("@confluentinc/kafka-javascript")' 2>/dev/null); then
-    CKJS_LINKING=dynamic npm install --prefix "$work/confluent" --no-audit --no-fund @confluentinc/kafka-javascript@1.10
+    CKJS_LINKING=dynamic npm install --prefix "$work/confluent" --no-audit --no-fund @confluentinc/kafka-javascript@$version
     rm -rf "$confluent"
     mv "$work/confluent" "$confluent"
   fi
@@ -44,7 +44,7 @@ install_pubsub() {
   pubsub=$kept/pubsub-server-$(cat "$server"/{main.go,go.mod} | cksum | cut -d' ' -f1)
   if [ ! -x "$pubsub" ]; then
     if ! command -v go >/dev/null; then
-      echo "The server for the tests of Pub/Sub needs Go 1.24 or later. Install it from https://go.dev/dl, and run this again." >&2
+      echo "The server for the tests of Pub/Sub needs Go 1.27 or later. Install it from https://go.dev/dl, and run this again." >&2
       exit 1
     fi
     (cd "$server" && go build -buildvcs=false -o "$work/pubsub-server" .)

@@ -29,9 +29,9 @@ export function readPublicApi(): PublicApi {
     Object.values(entryPoints).map((source) => resolve(root, source)),
     {
       strict: true,
-      target: ts.ScriptTarget.ES2023,
+      target: ts.ScriptTarget.ES2025,
       module: ts.ModuleKind.NodeNext,
-      lib: ["lib.es2023.d.ts"],
+      lib: ["lib.es2025.d.ts"],
       types: [],
     },
     host,

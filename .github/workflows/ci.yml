@@ -21,19 +21,17 @@ jobs:
       matrix:
         # A job that begins with `install` needs no brokers. For the others, .ci/run first runs `install` and `servers`.
         include:
-          - { steps: install types lint, node: 20 }
-          - { steps: test, node: 20 }
-          - { steps: test, node: 24 }
-          - { steps: guards-1, node: 20 }
-          - { steps: guards-2, node: 20 }
-          - { steps: wider-1, node: 20 }
-          - { steps: wider-2, node: 20 }
-          - { steps: wider-3, node: 20 }
-          - { steps: all_seeds, node: 20 }
-          - { steps: install postgres progress, node: 20 }
-          - { steps: install postgres pairs, node: 20 }
+          - steps: install types lint
+          - steps: test
+          - steps: guards-1
+          - steps: guards-2
+          - steps: wider-1
+          - steps: wider-2
+          - steps: wider-3
+          - steps: all_seeds
+          - steps: install postgres progress
+          - steps: install postgres pairs
     uses: ./.github/workflows/job.yml
     with:
       name: ${{ matrix.steps }}
       run: bash .ci/run ${{ matrix.steps }}
-      node: ${{ matrix.node }}

@@ -13,10 +13,6 @@ on:
         description: The shell command
         type: string
         required: true
-      node:
-        description: The major version of Node.js
-        type: number
-        default: 20
       minutes:
         description: The time limit
         type: number
@@ -32,7 +28,7 @@ jobs:
     timeout-minutes: ${{ inputs.minutes }}
     container:
       # Debian 12, as root.
-      image: node:${{ inputs.node }}-bookworm
+      image: node:26-bookworm
       # Tests kill processes, and wait until those are gone. PostgreSQL needs more than Docker's 64 MB of shared memory.
       options: --init --shm-size 1g
     steps:
@@ -57,7 +53,7 @@ jobs:
         uses: actions/cache@v5
         with:
           path: ~/.cache/transactional-inbox
-          key: brokers-node-${{ inputs.node }}-${{ hashFiles('scripts/install-brokers.sh', 'test/support/services/kafka.xml', 'test/support/services/pubsub-server/*') }}
+          key: brokers-node-26-${{ hashFiles('scripts/install-brokers.sh', 'test/support/services/kafka.xml', 'test/support/services/pubsub-server/*') }}
       - name: Let root read the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Run
@@ -68,7 +64,7 @@ jobs:
         if: failure()
         uses: actions/upload-artifact@v6
         with:
-          name: ${{ inputs.name }} (Node ${{ inputs.node }}, attempt ${{ github.run_attempt }})
+          name: ${{ inputs.name }} (attempt ${{ github.run_attempt }})
           path: |
             .cache/pairs/*.log
             .cache/planted/*.log

@@ -39,7 +39,7 @@ export function brokerSource(read: (body: string) => Received): Source {
     },
     async close() {
       // The broker delivers unsettled messages again, to another consumer.
-      if (receive !== undefined && process.connected) process.disconnect();
+      if (receive !== undefined && process.connected) process.disconnect?.();
     },
   };
 }

@@ -11,7 +11,7 @@ import { usedDeclarations } from "./used-declarations.ts";
  */
 export function declarationFiles(root: string): Map<string, string> {
   const all = mkdtempSync(join(tmpdir(), "inbox-types-"));
-  const compiler = join(root, "node_modules/typescript/bin/tsc");
+  const compiler = join(root, "node_modules/@typescript/native/bin/tsc");
   execFileSync(process.execPath, [compiler, "-p", "tsconfig.build.json", "--noCheck", "--outDir", all], {
     cwd: root,
     stdio: "inherit",

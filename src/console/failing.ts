@@ -1,7 +1,6 @@
 import { errorShape } from "../store/error-shape.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import { mostStuck, type Failing } from "../store/stuck/failing.ts";
-import { groupBy } from "../util/group-by.ts";
 import { html, type Html } from "./html.ts";
 import { messagePath, tenantLink } from "./message.ts";
 import { bar } from "./page.ts";
@@ -13,7 +12,7 @@ const mostCauses = 50;
 
 /** What has failed and is not in quarantine, a line for each cause. `rows`: the oldest first. */
 export function failingTable(visit: Visit, rows: readonly Failing[]): Html | false {
-  const causes = groupBy(
+  const causes = Map.groupBy(
     rows,
     (row) =>
       `${row.waitsFor} ${row.code} ${errorShape(row.code, row.error ?? "").shape} ${row.route} ${queueOf(row)}`,

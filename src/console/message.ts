@@ -9,7 +9,6 @@ import {
 } from "../operate/explain.ts";
 import type { Found } from "../operate/find.ts";
 import { historyDenied, unreadableTexts, type ShownOpened } from "../operate/show-history.ts";
-import { groupBy } from "../util/group-by.ts";
 import { cancelButton } from "./cancel-button.ts";
 import { commandLine } from "./command-line.ts";
 import { html, type Html } from "./html.ts";
@@ -167,7 +166,7 @@ async function effectTable(visit: Visit, effects: readonly Explanation[]): Promi
     const status = attempts.at(-1)?.status;
     return html`<p><a href="${messagePath(visit, effect)}">${short(effectName(id, { type, key }), 60)}</a>${!isDerivedEffectId(id) && type !== undefined && `, ${short(type, 60)}`}<br>${stateOf(effect)}${status !== undefined && html` <span class="dim">(${status})</span>`}</p>`;
   };
-  const rows = [...groupBy(effects, ({ destination }) => destination)].map(
+  const rows = [...Map.groupBy(effects, ({ destination }) => destination)].map(
     ([destination, own]) => html`<tr><th scope="row">${destination}</th><td>${own.map(line)}</td></tr>`,
   );
   const areOwn = effects.every(({ requestedBy }) => requestedBy === "message");

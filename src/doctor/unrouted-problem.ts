@@ -2,7 +2,6 @@ import { shellWord, showValue } from "../util/show-value.ts";
 import type { Stray } from "../store/doctor/strays.ts";
 import { detourIn } from "../store/many-schemas/detour-name.ts";
 import type { Unrouted } from "../store/queue/unrouted.ts";
-import { groupBy } from "../util/group-by.ts";
 import { ifAny, type Part, type Problem } from "./check.ts";
 import { formerNamesAdvice } from "./former-names-advice.ts";
 
@@ -43,7 +42,7 @@ export function withoutRoutesAdvice(all: readonly Stray[]): string {
 }
 
 function adviceFor(all: readonly Named[]): string {
-  const consumers = [...groupBy(all, ({ consumer }) => consumer)];
+  const consumers = [...Map.groupBy(all, ({ consumer }) => consumer)];
   return consumers
     .slice(0, 5)
     .map(([consumer, own]) => {

@@ -36,7 +36,7 @@ interface Scope {
   readonly task: object | undefined;
 }
 
-/** The only storage on a message's path. Before Node 24, every promise of the process takes 0.2 µs longer while it is in use. */
+/** The only storage on a message's path. */
 const scope = new AsyncLocalStorage<Scope>();
 /** Who needs the storage now. An ORM always does, for statements that come after their handler's end. */
 const neededBy = { orm: false, turns: false, watches: false };

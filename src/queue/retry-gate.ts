@@ -1,7 +1,6 @@
 import type { StoreCore } from "../store/connection.ts";
 import { putBackRetries, recallRetries } from "../store/queue/limited-retries.ts";
 import { tenantKeyOf, type TakenMessage } from "../store/queue/take.ts";
-import { groupBy } from "../util/group-by.ts";
 import { probeEveryMs, putBackMs, RetryLimit } from "./retry-limit.ts";
 
 export interface RetryGateParts {
@@ -51,7 +50,7 @@ export class RetryGate {
       if (isRefused || keys.has(key)) turnedAway.add(one);
       if (isRefused && key !== undefined) keys.add(key);
     }
-    for (const [longestMs, alike] of groupBy(refused, this.#parts.longestWaitMs)) {
+    for (const [longestMs, alike] of Map.groupBy(refused, this.#parts.longestWaitMs)) {
       const positions = alike.map(({ position }) => position);
       const waitMs = Math.min(putBackMs, Math.max(shortestWaitMs, longestMs));
       // Those of different takes do not return together.

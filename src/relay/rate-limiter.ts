@@ -7,7 +7,6 @@ import {
   unpackBehindLines,
 } from "../store/effects/tenant-lines.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
-import { groupBy } from "../util/group-by.ts";
 import { Permits } from "../util/permits.ts";
 import { Wake } from "../util/wake.ts";
 import type { DestinationHealth } from "./destination-health.ts";
@@ -208,7 +207,7 @@ export class RateLimiter {
     const retries = all.filter((taken) => !isFresh(taken));
     if (rate.maxPerTenant !== undefined) for (const { tenant } of retries) this.#retrying.add(tenant);
     const inTurn = retries.length > 0 && Math.random() < 0.5 ? leastFailedFirst(all) : all;
-    const groups = [...groupBy(inTurn, ({ tenant }) => (rate.maxPerTenant === undefined ? "" : tenant))];
+    const groups = [...Map.groupBy(inTurn, ({ tenant }) => (rate.maxPerTenant === undefined ? "" : tenant))];
     const wanted = groups.map(([tenant, { length }]) => ({
       name: `${store.schema}/${tenant}`,
       count: length,

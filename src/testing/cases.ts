@@ -1,5 +1,4 @@
 import type { MessageInput } from "../message/message.ts";
-import { groupBy } from "../util/group-by.ts";
 import { chunksOf } from "../util/in-parallel.ts";
 import type { Play } from "./play.ts";
 
@@ -25,7 +24,7 @@ async function crashAtEach(play: Play, when: "before" | "after"): Promise<void> 
 
 /** Messages with the same key stay in order. A message without a key has no order. */
 function byKey(messages: readonly MessageInput[]): readonly (readonly MessageInput[])[] {
-  const lists = groupBy(messages, ({ id, key }) => (key === undefined ? `id ${id}` : `key ${key}`));
+  const lists = Map.groupBy(messages, ({ id, key }) => (key === undefined ? `id ${id}` : `key ${key}`));
   return [...lists.values()];
 }
 

@@ -78,7 +78,7 @@ export async function startFaultProxy(
         if (socket === client || !isSilent) cut(client, upstream);
       });
     }
-    client.on("data", (bytes) => {
+    client.on("data", (bytes: Buffer) => {
       if (begun < silences) return;
       if (proxy.spared !== undefined && (isSpared || contains(bytes, proxy.spared.from))) {
         isSpared = !contains(bytes, proxy.spared.to);
@@ -100,7 +100,7 @@ export async function startFaultProxy(
         client.resume();
       });
     });
-    upstream.on("data", (bytes) => {
+    upstream.on("data", (bytes: Buffer) => {
       if (begun < silences) return;
       if (repliesDie?.kind === "drop") {
         repliesDie.first?.();

@@ -1,4 +1,2 @@
-import { isNativeError } from "node:util/types";
-
-/** Whether a value is an error, also one from another realm. */
-export const isError = (value: unknown): boolean => value instanceof Error || isNativeError(value);
+/** Whether a value is an error, also one from another realm, or one that only inherits from `Error`. */
+export const isError = (value: unknown): boolean => value instanceof Error || Error.isError(value);

@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 
-/** An `AbortController` that is created when its signal is first read. In Node.js 20, a signal is slow to create, and most are never read. */
+/** An `AbortController` that is created when its signal is first read. Most signals are never read. */
 export class LazyAbort {
   #controller: AbortController | undefined;
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sentAt } from "../../src/message/sent-at.ts";
 import { recordTime } from "../../src/brokers/kafka/incoming-record.ts";
 import { sentTimestamp } from "../../src/brokers/sqs/raw-message.ts";
@@ -23,8 +23,8 @@ test("the earlier of the producer's and the broker's time counts, and nothing th
   }
 });
 
-test("any date and any number give whole milliseconds that a database takes, or nothing", () => {
-  fc.assert(
+test("any date and any number give whole milliseconds that a database takes, or nothing", async () => {
+  await fc.assert(
     fc.property(fc.option(fc.date({ noInvalidDate: false })), fc.option(fc.double()), (time, brokerTime) => {
       const at = sentAt(time ?? undefined, brokerTime ?? undefined);
       assert.ok(at === undefined || (Number.isFinite(at) && Number.isInteger(at) && at >= 0));

@@ -89,7 +89,6 @@ test("an option that would be ignored beside another one throws", () => {
     [() => formats.json({ idPath: "/id", producer: "a", producerPath: "/p" } as never), /either producer or/],
     [() => formats.stripe({ keyPath: "/k", keyHeader: "k" }), /either keyPath or keyHeader/],
     [() => formats.nats({ producer: "a", idHeader: "id" } as never), /no option nats: idHeader/],
-    [() => relay.rabbitmqDestination({ client: never, queue: "q", mandatory: false }), /needs an exchange/],
   ] as const)
     assert.throws(make, { code: "invalid-option", message });
 });

@@ -92,7 +92,7 @@ export async function errorsIn(project: string, programs: readonly GuideProgram[
     paths: Object.fromEntries(stubs.map((name) => [name, [packageSources[name]]])),
   };
   writeFileSync(join(project, "tsconfig.json"), JSON.stringify({ compilerOptions }));
-  const tsc = [join(root, "node_modules/typescript/bin/tsc"), "--pretty", "false"];
+  const tsc = [join(root, "node_modules/@typescript/native/bin/tsc"), "--pretty", "false"];
   const output = await run(process.execPath, tsc, { cwd: project }).then(
     () => "",
     (error: Error & { stdout?: string }) => error.stdout || error.message,

@@ -100,7 +100,7 @@ test("a misspelt name throws in each options object of a consumer, and the error
     expectNext: () => versions({ entity: () => "a", version: () => 1, expectsNext: true } as never),
     topicIds: () => offsets({ topicIDs: {} } as never),
     others: () => byType({ paid: recordEffect }, { others: "ignore", other: "ignore" } as never),
-    validate: () => byType({ paid: { validat: {}, handler: recordEffect } }, { others: "ignore" }),
+    validate: () => byType({ paid: { validat: {}, handler: recordEffect } as never }, { others: "ignore" }),
     url: () => consumer.with({ urls: "" } as never),
     signals: () => consumer.start({ port: false, signal: false } as never),
     everyMs: () => consumer.runDue({ timeLimitMs: 1_000, everyMS: 1_000 } as never),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse as parseLossless } from "lossless-json";
 import { canonicalJson } from "../../src/message/canonical-json.ts";
 import { canonicalNumber } from "../../src/message/canonical-number.ts";
@@ -13,8 +13,8 @@ const canonical = (text: string): string => {
   return result;
 };
 
-test("two documents have one canonical text exactly if they mean the same to a lossless parser", () => {
-  fc.assert(
+test("two documents have one canonical text exactly if they mean the same to a lossless parser", async () => {
+  await fc.assert(
     fc.property(fc.array(document, { minLength: 2, maxLength: 12 }), (texts) => {
       const known = new Map<string, string>();
       const reversed = new Map<string, string>();
@@ -42,7 +42,7 @@ test("the sample of RFC 8785 comes out as there, but with all digits", () => {
   );
 });
 
-test("numbers of one exact value have one text, however they are written", () => {
+test("numbers of one exact value have one text, however they are written", async () => {
   const same = fc.tuple(
     fc.constantFrom("", "-"),
     fc.bigInt({ min: 0n, max: 10n ** 30n }),
@@ -50,7 +50,7 @@ test("numbers of one exact value have one text, however they are written", () =>
     fc.nat(10),
     fc.integer({ min: -400, max: 400 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(same, ([sign, mantissa, power, zeros, shift]) => {
       const plain = `${sign}${mantissa}e${power}`;
       const padded = `${sign}${mantissa}${"0".repeat(zeros)}E${power - zeros}`;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { InboxError } from "../../src/errors.ts";
 import { createMessage, receiveMessage, withData } from "../../src/message/create-message.ts";
 import { maxIdBytes, maxKeyBytes, maxProducerBytes, maxTenantBytes } from "../../src/message/limits.ts";
@@ -185,7 +185,7 @@ test("no key can reject a message: an over-long or ill-formed one is replaced by
   assert.equal(received({ key: "" }).key, "");
 });
 
-test("nothing that can be given makes receiveMessage throw, and every answer is a full one", () => {
+test("nothing that can be given makes receiveMessage throw, and every answer is a full one", async () => {
   const wild = fc.record(
     {
       tenant: fc.anything(),
@@ -199,7 +199,7 @@ test("nothing that can be given makes receiveMessage throw, and every answer is 
     },
     { requiredKeys: [] },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(wild, (candidate) => {
       const message = receiveMessage(candidate);
       if (isRejected(message)) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { InboxError } from "../../src/errors.ts";
 import { fingerprintMode, parseFingerprintMode } from "../../src/message/fingerprint.ts";
 import type { FingerprintOptions } from "../../src/message/fingerprint.ts";
@@ -69,8 +69,8 @@ test("JSON is compared by what it means, and everything else by its bytes", () =
     for (const mode of ["j", json("/a")] as const) assert.equal(digest(mode, payload), sha256(payload));
 });
 
-test("a text payload and its UTF-8 have one fingerprint", () => {
-  fc.assert(
+test("a text payload and its UTF-8 have one fingerprint", async () => {
+  await fc.assert(
     fc.property(
       fc.oneof(fc.json(), fc.string({ unit: "grapheme" })),
       fc.constantFrom("b", "j", json("/a")),
@@ -98,7 +98,7 @@ test("options have one mode each, whatever the order of their pointers", () => {
   assert.equal(digest(json("/a,b"), '{"a,b":1}'), digest("j", "{}"));
 });
 
-test("a stored mode leaves out exactly what its options named", () => {
+test("a stored mode leaves out exactly what its options named", async () => {
   const token = fc.string({
     unit: fc.constantFrom("a", "b", ",", "~0", "~1", "é", " ", "-", "0"),
     maxLength: 3,
@@ -116,7 +116,7 @@ test("a stored mode leaves out exactly what its options named", () => {
           1,
         ),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(pointer, { minLength: 1, maxLength: 4 }), pointer, (pointers, other) => {
       const mode = json(...pointers);
       const parsed = parseFingerprintMode(mode);

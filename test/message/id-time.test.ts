@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { idTimeReader, type IdTime } from "../../src/message/id-time.ts";
 
 const twitter: IdTime = { snowflake: { epochMs: 1_288_834_974_657 } };
@@ -36,10 +36,10 @@ for (const [rule, ids] of [
   });
 }
 
-test("whatever an id holds, it has a whole number of milliseconds since 1970 or none", () => {
+test("whatever an id holds, it has a whole number of milliseconds since 1970 or none", async () => {
   const rules: readonly IdTime[] = ["uuidv7", "ulid", "ksuid", "objectid", twitter];
   const digits = fc.stringMatching(/^[0-9A-Za-z-]{1,36}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string({ unit: "binary" }), digits), (id) => {
       for (const rule of rules) {
         const time = idTimeReader(rule)(id);

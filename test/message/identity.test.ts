@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createIdentityDigest, identityDigest } from "../../src/message/identity.ts";
 
 // Few characters and many of them digits, colons and separators: parts that look like one another's ends.
@@ -14,8 +14,8 @@ type Parts = readonly [string, string, string, string];
 const digestOf = ([consumer, tenant, producer, id]: Parts): string =>
   identityDigest(consumer, { tenant, producer, id });
 
-test("different identities never share a digest, however their parts run together", () => {
-  fc.assert(
+test("different identities never share a digest, however their parts run together", async () => {
+  await fc.assert(
     fc.property(parts, parts, (a, b) => {
       assert.equal(digestOf(a) === digestOf(b), JSON.stringify(a) === JSON.stringify(b));
     }),
@@ -23,8 +23,8 @@ test("different identities never share a digest, however their parts run togethe
   );
 });
 
-test("moving the border between two parts changes the digest", () => {
-  fc.assert(
+test("moving the border between two parts changes the digest", async () => {
+  await fc.assert(
     fc.property(parts, fc.nat(2), fc.nat(), (all, border, cut) => {
       const joined = all[border]! + all[border + 1]!;
       const at = cut % (joined.length + 1);
@@ -38,8 +38,8 @@ test("moving the border between two parts changes the digest", () => {
   );
 });
 
-test("the digest of one consumer's many messages is the digest of each", () => {
-  fc.assert(
+test("the digest of one consumer's many messages is the digest of each", async () => {
+  await fc.assert(
     fc.property(name, fc.array(fc.tuple(name, name, name), { maxLength: 10 }), (consumer, messages) => {
       const digest = createIdentityDigest(consumer);
       for (const [tenant, producer, id] of messages) {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LosslessNumber } from "lossless-json";
 
 /** The exact value of a number token as mantissa and power of ten, by another way than the code under test. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse as parseLossless } from "lossless-json";
 import { jsonMeaning } from "../../src/message/json-meaning.ts";
 import { pointerTree } from "../../src/message/json-pointer.ts";
@@ -16,10 +16,10 @@ const comparable = (text: string, except?: readonly string[]): string => {
   return found!;
 };
 
-test("two documents have one digest exactly if they mean the same to a lossless parser", () => {
+test("two documents have one digest exactly if they mean the same to a lossless parser", async () => {
   const known = new Map<string, string>();
   const reversed = new Map<string, string>();
-  fc.assert(
+  await fc.assert(
     fc.property(document, (inner) => {
       const text = `[${inner}]`;
       const ours = comparable(text);
@@ -50,10 +50,10 @@ function isClear(text: string): boolean {
   return wellFormed && keys === colons;
 }
 
-test("a broken document has a digest exactly if all readers find the same in it", () => {
+test("a broken document has a digest exactly if all readers find the same in it", async () => {
   const piece = fc.constantFrom(...'{}[],:"\\0-.e+1 ', "", "\u0001", "\\ud800", "tru", "null");
   const edits = fc.array(fc.tuple(fc.nat(), piece), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(document, edits, (text, changes) => {
       const broken = changes.reduce((current, [place, insert]) => {
         const at = place % (current.length + 1);

@@ -6,7 +6,7 @@ import { drizzle } from "drizzle-orm/node-postgres";
 import { sql as drizzleSql } from "drizzle-orm";
 import knex from "knex";
 import { CompiledQuery, Kysely, PostgresDialect } from "kysely";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { InboxError } from "../../src/errors.ts";
 import { defineConsumer, sent } from "../../src/index.ts";
 import { checkEffect } from "../../src/outbox/check-effect.ts";
@@ -220,7 +220,7 @@ test("anything a text may hold comes out as it went in, or is refused with what 
   onTestEnd(t, () => client.release());
   const text = fc.string({ unit: "binary", maxLength: 40 });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       ...[text, text, fc.option(text), fc.option(text)],
       fc.dictionary(text, text),
       fc.option(fc.uint8Array()),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createGate } from "../../src/queue/gate.ts";
 
 test("what is alone is beside nothing, everything runs, and what fails lets the next in", async () => {
@@ -8,7 +8,7 @@ test("what is alone is beside nothing, everything runs, and what fails lets the 
     maxLength: 20,
   });
   await fc.assert(
-    fc.asyncProperty(tasks, async (list) => {
+    fc.property(tasks, async (list) => {
       const gate = createGate();
       let together = 0;
       let alone = 0;

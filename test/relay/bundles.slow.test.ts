@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { checkEffect } from "../../src/outbox/check-effect.ts";
 import { createAdmin } from "../../src/operate/admin.ts";
 import { derivedEffectId } from "../../src/outbox/effect-id.ts";
@@ -98,7 +98,7 @@ const anyEffect: fc.Arbitrary<EffectInput> = fc.record(
 test("an effect is the same whether it was stored alone or in a bundle, whatever it holds", async (t) => {
   const place = await testOutbox(t);
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.uniqueArray(anyEffect, { minLength: 1, maxLength: 40, selector: ({ id }) => id }),
       async (given) => {
         const rowsOf = async (

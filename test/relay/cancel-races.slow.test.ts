@@ -8,7 +8,6 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bundle } from "../../scripts/bundle.ts";
 import { hasCode } from "../../src/errors.ts";
-import { groupBy } from "../../src/util/group-by.ts";
 import { inTransaction, testOutbox } from "../outbox/support.ts";
 import { buildReleased } from "../releases/build-release.ts";
 import { lastRelease } from "../releases/releases.ts";
@@ -97,7 +96,7 @@ test(
       .trim()
       .split("\n")
       .map((line) => line.split(" "));
-    const arrivals = groupBy(lines, ([id]) => id);
+    const arrivals = Map.groupBy(lines, ([id]) => id);
     /** The bodies that may arrive after each answer. */
     const rightBodies: Record<string, readonly string[]> = {
       cancelled: [""],
@@ -109,7 +108,7 @@ test(
       return !(rightBodies[answer] ?? ["old"]).includes(bodies);
     });
     const counts = Object.fromEntries(
-      [...groupBy(answers.values(), String)].map(([answer, all]) => [answer, all.length]),
+      [...Map.groupBy(answers.values(), String)].map(([answer, all]) => [answer, all.length]),
     );
     console.log(
       `${answers.size} races, ${faults} freezes and kills, ${wrong.length} wrong: ${JSON.stringify(counts)}`,

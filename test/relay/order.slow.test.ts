@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { again, sent, type Answer } from "../../src/relay/answer.ts";
 import { answerOfError } from "../../src/relay/failure.ts";
 import type { Destination } from "../../src/relay/destination.ts";
@@ -53,7 +53,7 @@ const plan: fc.Arbitrary<Plan> = fc.record({
 test("whatever fails, however many relays share the work: all arrives, a key in its order, and only what was unclear twice", async (t) => {
   const place = await testOutbox(t, {}, { max: 24 });
   await fc.assert(
-    fc.asyncProperty(plan, async (given) => {
+    fc.property(plan, async (given) => {
       await place.pool.query("truncate waiting, effect_bundle, effect, attempt, slot, parked_key");
       const arrived: string[] = [];
       const random = seeded(given.seed);

@@ -11,7 +11,7 @@ export function apiNames(entryPoints: Readonly<Record<string, string>>): Map<str
   const program = ts.createProgram(Object.values(entryPoints), {
     strict: true,
     module: ts.ModuleKind.NodeNext,
-    lib: ["lib.es2024.d.ts"],
+    lib: ["lib.es2025.d.ts"],
     types: ["node"],
   });
   const checker = program.getTypeChecker();

@@ -20,7 +20,7 @@ test("the steps and shards of .ci/run --all run each test file exactly once", ()
 
 test("the jobs on GitHub have every file and step of a push, and only steps that exist", () => {
   const workflow = readFileSync(resolve(import.meta.dirname, "../../.github/workflows/ci.yml"), "utf8");
-  const inJobs = [...workflow.matchAll(/^ +- \{ steps: ([\w -]+), node: 20/gm)].flatMap(([, steps = ""]) =>
+  const inJobs = [...workflow.matchAll(/^ +- steps: ([\w -]+)$/gm)].flatMap(([, steps = ""]) =>
     steps.split(" "),
   );
   assertDefined(inJobs);

@@ -78,7 +78,7 @@ test("the runner reports a failure wherever in a file it happens", async (t) => 
 test("a passing run ends in spite of an open timer, and gives property tests the seed that it prints", async (t) => {
   const { code, output } = await runRunner(t, {
     seeded: `
-      import fc from "fast-check";
+      import * as fc from "fast-check";
       setInterval(() => {}, 1000);
       test("seeded", () => { if (fc.check(fc.property(fc.nat(), () => true)).seed !== 42) fail(); });`,
   });

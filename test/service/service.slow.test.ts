@@ -159,7 +159,7 @@ for (const [name, how, options, expected] of [
     const listeners = process.listeners("SIGTERM");
     const service = await (await startAll(t, await testInbox(t), () => undefined, options)).starting;
     if (how === "stop") await service.stop();
-    else process.listeners("SIGTERM").find((one) => !listeners.includes(one))!(how);
+    else process.listeners("SIGTERM").find((one) => !listeners.includes(one))!(how as "SIGTERM");
     await service.finished;
     assert.deepEqual(drain.asked, expected);
   });

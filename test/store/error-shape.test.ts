@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { echoPattern, hideEcho } from "../../src/message/hide-echo.ts";
 import { pointerTree } from "../../src/message/json-pointer.ts";
 import { errorShape, withoutCodes } from "../../src/store/error-shape.ts";
@@ -81,13 +81,13 @@ test("a code does not change the group that earlier releases gave an error", () 
   assert.equal(withoutCodes(shapeOf("HTTP 404: byte 7 is not UTF-8")), "HTTP <n>: byte <n> is not UTF-8");
 });
 
-test("one cause is one group, whatever ids and numbers stand in it", () => {
+test("one cause is one group, whatever ids and numbers stand in it", async () => {
   const value = fc.oneof(
     fc.integer().map(String),
     fc.double({ noNaN: true, noDefaultInfinity: true, min: -1e6, max: 1e6 }).map((n) => n.toFixed(3)),
   );
   const quoted = fc.string().map((text) => text.replace(/["\n\r\u2028\u2029]/g, ""));
-  fc.assert(
+  await fc.assert(
     fc.property(value, value, fc.uuid(), fc.uuid(), quoted, quoted, (a, b, u, v, s, t) => {
       const text = (n: string, id: string, q: string): string => `order ${n} of ${id}: no item "${q}" here`;
       assert.deepEqual(errorShape("c", text(a, u, s)), errorShape("c", text(b, v, t)));
@@ -137,12 +137,12 @@ test("JSON without a reason keeps the group that earlier releases gave it", () =
     assert.equal(errorShape("c", error!).group, hash("sha256", `c\n${shape}`, "hex").slice(0, 16));
 });
 
-test("each reason in JSON is one group, whatever stands beside it and wherever the response is cut", () => {
+test("each reason in JSON is one group, whatever stands beside it and wherever the response is cut", async () => {
   const groupOf = (error: string, rest: unknown): string =>
     errorShape("c", `HTTP 422: ${JSON.stringify({ error, rest }).slice(0, 500)}`).group;
   assert.notEqual(groupOf("unsubscribed", 1), groupOf("no template", 1));
   const long = fc.array(fc.jsonValue(), { maxLength: 60, size: "max" });
-  fc.assert(fc.property(long, (rest) => groupOf("unsubscribed", rest) === groupOf("unsubscribed", 1)));
+  await fc.assert(fc.property(long, (rest) => groupOf("unsubscribed", rest) === groupOf("unsubscribed", 1)));
 });
 
 test("values that a reason has without quotes do not split its group", () => {
@@ -194,9 +194,9 @@ test("another code or another cause is another group", () => {
   assert.notEqual(errorShape("a", "no account 1").group, errorShape("a", "no order 1").group);
 });
 
-test("any text has a shape that is short, well-formed, free of digits, and its own shape", () => {
+test("any text has a shape that is short, well-formed, free of digits, and its own shape", async () => {
   const anyText = fc.oneof(fc.string({ unit: "binary", maxLength: 2_000 }), fc.string({ maxLength: 2_000 }));
-  fc.assert(
+  await fc.assert(
     fc.property(anyText, (text) => {
       const { shape, group } = errorShape("c", `${text}\ud800`);
       assert.ok(shape.length <= 300 && shape.isWellFormed());

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { identityDigest } from "../../src/message/identity.ts";
 import { findEntry } from "../../src/store/quarantine/find-entry.ts";
 import { listQuarantine } from "../../src/store/quarantine/list-quarantine.ts";
@@ -31,7 +31,7 @@ test("keeps any error, any header, any identity and any bytes", { timeout: 60_00
     fc.string().map((text) => `${text}\0\ud800`),
   );
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       anyText,
       fc.dictionary(anyText, anyText),
       fc.anything({ withBigInt: true, withDate: true, withMap: true, withNullPrototype: true }),

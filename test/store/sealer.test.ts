@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hasCode } from "../../src/errors.ts";
 import { createSealer, sealedOverhead, type PayloadKeys } from "../../src/store/sealer.ts";
 
@@ -22,7 +22,7 @@ function keyring(...ids: readonly string[]): PayloadKeys & { readonly ring: Map<
 test("any body comes back as it was, and nothing of it is readable meanwhile", async () => {
   const sealer = createSealer(keyring("k1"));
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.option(fc.uint8Array({ maxLength: 3_000 })),
       fc.dictionary(fc.string(), fc.string()),
       async (payload, headers) => {

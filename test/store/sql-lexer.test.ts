@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sqlStatements } from "../../src/util/sql-text/lexer.ts";
 import { changesData, loneCall, onlyCounts } from "../../src/util/sql-text/statement-kind.ts";
 import { statement, unexpectedRows } from "../../src/store/statement.ts";
@@ -27,7 +27,7 @@ test("finds as many statements in a text as PostgreSQL does", async (t) => {
     .array(value, { minLength: 1, maxLength: 3 })
     .map((values) => `select ${values.join(", ")}`);
   await fc.assert(
-    fc.asyncProperty(fc.array(select, { minLength: 1, maxLength: 3 }), async (selects) => {
+    fc.property(fc.array(select, { minLength: 1, maxLength: 3 }), async (selects) => {
       const text = selects.join(";");
       assert.equal(sqlStatements(text).length, [await pool.query(text)].flat().length);
     }),

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Webhook } from "standardwebhooks";
 import { schemes, type SchemeName } from "../../src/message/senders/older-names.ts";
 import { createVerify } from "../../src/webhooks/verify/verify.ts";
@@ -30,7 +30,7 @@ for (const name of names) {
   test(`${name}: takes what is signed by any of the secrets, and no other body, secret or signature`, async () => {
     const other = `whsec_${Buffer.from("another one").toString("base64")}`;
     await fc.assert(
-      fc.asyncProperty(fc.string(), fc.nat(), async (text, place) => {
+      fc.property(fc.string(), fc.nat(), async (text, place) => {
         const body = Buffer.from(`{"text":${JSON.stringify(text.toWellFormed())}}`);
         const headers = new Headers(signed[name](body, secret));
         assert.equal(verifier(name)({ headers, body }), true);
@@ -44,7 +44,7 @@ for (const name of names) {
     );
   });
 
-  test(`${name}: any header is answered, never thrown at`, () => {
+  test(`${name}: any header is answered, never thrown at`, async () => {
     const body = Buffer.from("{}");
     const right = signed[name](body, secret);
     const value = fc.oneof(
@@ -64,7 +64,7 @@ for (const name of names) {
       // A part of what is right.
       fc.nat(200).map((length) => (Object.values(right).at(-1) ?? "").slice(0, -1 - length)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...Object.keys(right)), value, (header, changed) => {
         const headers = new Headers(right);
         try {

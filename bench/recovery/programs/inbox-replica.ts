@@ -5,7 +5,6 @@ import { Kafka, logLevel } from "kafkajs";
 import pg from "pg";
 import type { Message } from "../../../src/index.ts";
 import type { Effect } from "../../../src/relay.ts";
-import { groupBy } from "../../../src/util/group-by.ts";
 import { chunksOf } from "../../../src/util/in-parallel.ts";
 import type { ForSource } from "../../../src/replay.ts";
 import type { Library } from "../../turns/library.ts";
@@ -103,7 +102,7 @@ let service = job.startsLater ? undefined : await start();
 if (job.way === "relay") void recordDeliveries();
 
 async function requestEffects(events: readonly Event[]): Promise<void> {
-  for (const json of [...groupBy(events, ({ tenant }) => tenant).values()].flatMap((own) => [
+  for (const json of [...Map.groupBy(events, ({ tenant }) => tenant).values()].flatMap((own) => [
     ...chunksOf(own, 200),
   ])) {
     const [id, tenant] = [String(json[0]!.n), json[0]!.tenant];

@@ -1,6 +1,5 @@
 import type { Batch, ConsumerStartBatchProcessEvent, EachBatchPayload } from "kafkajs";
 import { within } from "../../util/within.ts";
-import { groupBy } from "../../util/group-by.ts";
 import { nameOf, type Position, type TopicPartition } from "./kafka-client.ts";
 import {
   memberAt,
@@ -90,7 +89,7 @@ export class KafkajsBatches {
     const offsets = positions.map((position) => ({ ...position, offset: String(position.offset) }));
     // There were only skipped batches since the consumer started. This call retries, even after a rebalance.
     if (this.#last === undefined) return this.#parts.consumer.commitOffsets(offsets);
-    const topics = [...groupBy(offsets, ({ topic }) => topic)];
+    const topics = [...Map.groupBy(offsets, ({ topic }) => topic)];
     await this.#last.commitOffsetsIfNecessary({
       topics: topics.map(([topic, partitions]) => ({ topic, partitions })),
     });

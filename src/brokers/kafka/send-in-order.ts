@@ -1,5 +1,4 @@
 import type { Effect } from "../../relay/effect.ts";
-import { groupBy } from "../../util/group-by.ts";
 import type { KafkaProducer, OutgoingRecord, SendFailure } from "./kafka-producer.ts";
 
 /** An effect, and the record to send for it. */
@@ -41,7 +40,7 @@ export async function sendInOrder(
   }
 
   for (const wave of wavesOf(all)) {
-    const byTopic = groupBy(wave, ({ record }) => record.topic);
+    const byTopic = Map.groupBy(wave, ({ record }) => record.topic);
     await Promise.all(
       [...byTopic.values()].map(async (list) => {
         for (const request of requestsOf(list, maxRequestBytes)) await send(request);

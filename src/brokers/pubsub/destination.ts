@@ -4,7 +4,6 @@ import { destinationRules } from "../../relay/destination-rules.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { fitTrace } from "../../relay/fit-trace.ts";
-import { groupBy } from "../../util/group-by.ts";
 import { inParallel } from "../../util/in-parallel.ts";
 import { aFlag, anything, checkOptions } from "../../util/options/option-rules.ts";
 import { connectPublisher, disconnect, type Publisher } from "./connect.ts";
@@ -71,7 +70,7 @@ export function pubsubDestination(options: PubsubDestinationOptions): Destinatio
       }
       const batch: Batch = { publisher, answers: new Map(), signal, timeoutMs, plain };
       // All messages of one request must have the same ordering key.
-      const byKey = groupBy(effects, ({ key }) => key);
+      const byKey = Map.groupBy(effects, ({ key }) => key);
       await inParallel([...byKey.values()], maxRequests, (list) => publishInOrder(batch, list));
       return effects.map((effect) => batch.answers.get(effect));
     },

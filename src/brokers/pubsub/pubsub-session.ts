@@ -1,6 +1,5 @@
 import { ignore, InboxError } from "../../errors.ts";
 import type { Delivery, Intake, Settlement } from "../../inbox/source.ts";
-import { groupBy } from "../../util/group-by.ts";
 import { within } from "../../util/within.ts";
 import { GroupOrder } from "../group-order.ts";
 import { MessagesInHand, type HeldMessage } from "../messages-in-hand.ts";
@@ -103,7 +102,7 @@ export class PubsubSession {
     }
     if (next.length > 0) void this.#parts.intake.deliver(next);
     this.#receiver.fill();
-    const byDelay = [...groupBy(returnAfterMs.keys(), (message) => returnAfterMs.get(message)!)];
+    const byDelay = [...Map.groupBy(returnAfterMs.keys(), (message) => returnAfterMs.get(message)!)];
     await Promise.all([
       this.#leases.acknowledge(done),
       ...byDelay.map(([afterMs, list]) => this.#leases.giveBack(list, afterMs)),

@@ -6,7 +6,6 @@ import { searchWaiting, waitingGaps, withPreviews } from "../../operate/search-w
 import { postgres } from "../../store/postgres.ts";
 import { countDelayed, type WaitingFilter, type WaitingRow } from "../../store/queue/list-waiting.ts";
 import { queueOf } from "../../store/queue/queue-name.ts";
-import { groupBy } from "../../util/group-by.ts";
 import { storeCommand, systemUser, withStore, type Opened } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
@@ -146,11 +145,11 @@ async function list(io: Io, { admin, store, config }: Opened, options: Options):
 /** A sentence for each pause that some of the rows wait for. */
 async function pauseLines(store: Opened["store"], rows: readonly WaitingRow[]): Promise<readonly string[]> {
   const ends: string[] = [];
-  for (const own of groupBy(rows, (row) => queueOf(row)!).values()) {
+  for (const own of Map.groupBy(rows, (row) => queueOf(row)!).values()) {
     const pausesOf = await ifAllowed(holdingPauses(store, own[0]!));
     for (const row of own) ends.push(...new Set(pausesOf?.(row).map(pauseEnd)));
   }
-  return [...groupBy(ends, (end) => end)].map(
+  return [...Map.groupBy(ends, (end) => end)].map(
     ([end, { length }]) => `${counted(length, "of these waits", "of these wait")} for ${end}.`,
   );
 }

@@ -2,7 +2,6 @@ import { InboxError } from "../../errors.ts";
 import { showValue } from "../../util/show-value.ts";
 import { inTurn, outsideHandlers } from "../../orm/handler-scope.ts";
 import { markWaiter } from "../../util/awaited.ts";
-import { groupBy } from "../../util/group-by.ts";
 import { KeyTurn } from "../attempt/key-turn.ts";
 import { CallbackScope } from "../calls/nested-call.ts";
 import { keyOf, type Item } from "../item.ts";
@@ -64,7 +63,7 @@ async function runByKey(
   callbacks: readonly CommitCallback[],
   { turn, over }: { readonly turn: KeyTurn; readonly over: Promise<void> },
 ): Promise<void> {
-  const byKey = groupBy(callbacks, ({ item }) => keyOf(item!) ?? item!);
+  const byKey = Map.groupBy(callbacks, ({ item }) => keyOf(item!) ?? item!);
   const lists = [...byKey.values()];
   const parts = turn.divide(
     context,

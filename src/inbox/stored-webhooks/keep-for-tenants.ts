@@ -8,7 +8,6 @@ import { inTime } from "../../store/many-schemas/in-time.ts";
 import type { SchemaStores } from "../../store/many-schemas/schema-stores.ts";
 import { waits } from "../../store/queue/waits.ts";
 import type { Store } from "../../store/store.ts";
-import { groupBy } from "../../util/group-by.ts";
 import { within } from "../../util/within.ts";
 import { asError, isStoreAway } from "../failure/classify-error.ts";
 import type { RouteEngine } from "../engine.ts";
@@ -47,7 +46,7 @@ export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingPart
     if ((await tableLocks(storing, schema)).some(({ table }) => readFirst.includes(table))) return [];
     const name = detourName(home.consumer, schema);
     if (!(await waits(inTime(storing), name))) return webhooks;
-    const lines = [...groupBy(webhooks, ({ tenant, key }) => `${tenant}\0${key}`).values()];
+    const lines = [...Map.groupBy(webhooks, ({ tenant, key }) => `${tenant}\0${key}`).values()];
     const areKept = await Promise.all(lines.map(([first]) => home.answers.waits(first!, name)));
     return lines.filter((_, i) => !areKept[i]).flat();
   }

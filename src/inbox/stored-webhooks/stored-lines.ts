@@ -1,6 +1,5 @@
 import { takeAlso, tenantKeyOf, type TakenMessage } from "../../store/queue/take.ts";
 import { readLines } from "../../store/queue/webhook-lines.ts";
-import { groupBy } from "../../util/group-by.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { LineRun, type RunEnd } from "./line-run.ts";
 import { longestWaits, type Line } from "./order-rule.ts";
@@ -45,7 +44,7 @@ export class StoredLines {
     const sources = settings.route.names;
     const isInLine = ({ key, source = "" }: TakenMessage): boolean =>
       key !== undefined && sources.includes(source);
-    const hands = [...groupBy(taken.filter(isInLine), tenantKeyOf).values()];
+    const hands = [...Map.groupBy(taken.filter(isInLine), tenantKeyOf).values()];
     const lines =
       hands.length === 0
         ? []

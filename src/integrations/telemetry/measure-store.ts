@@ -10,7 +10,6 @@ import { storageSize } from "../../store/storage-size.ts";
 import { countStuck, findStuck } from "../../store/stuck/stuck.ts";
 import type { Store } from "../../store/store.ts";
 import { routeStatus } from "../../store/queue/route-status.ts";
-import { groupBy } from "../../util/group-by.ts";
 
 /** Replaces what the tally knows about the database. After a failure it knows nothing. */
 export async function measureStore(store: Store, tally: Tally): Promise<void> {
@@ -46,7 +45,7 @@ export async function measureStore(store: Store, tally: Tally): Promise<void> {
       tally.record(metric, [queue.consumer ?? queue.destination!], countStuck(stuck, queue));
     }
     // A consumer has a row for each producer with a window of its own.
-    for (const [consumer, rows] of groupBy(retention, (row) => row.consumer)) {
+    for (const [consumer, rows] of Map.groupBy(retention, (row) => row.consumer)) {
       const overdueMs = Math.max(0, ...rows.map((row) => row.overdueMs));
       tally.record(metrics.ledgerOverdue, [consumer], overdueMs / 1_000);
     }

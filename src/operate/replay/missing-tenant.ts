@@ -6,7 +6,6 @@ import { showValue } from "../../util/show-value.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { lineageOf } from "../../store/replay/find-decisions.ts";
 import { findProducersWithTenants, findTenantIds } from "../../store/replay/find-tenant-ids.ts";
-import { groupBy } from "../../util/group-by.ts";
 import { unknownTo } from "./originals.ts";
 
 /** Looks at the messages of a source. */
@@ -35,13 +34,13 @@ export async function watchTenants(
     // The source does read this producer's tenants.
     for (const { tenant, producer } of messages) if (tenant !== "") isMixed.delete(producer);
     const bare = messages.filter(({ producer }) => isMixed.has(producer));
-    for (const [producer, some] of groupBy(await unknownTo(store, names, bare), (one) => one.producer))
+    for (const [producer, some] of Map.groupBy(await unknownTo(store, names, bare), (one) => one.producer))
       suspects.set(producer, [...(suspects.get(producer) ?? []), ...some].slice(-mostSuspects));
   }
 
   async function withTenantElsewhere(messages: readonly Message[]): Promise<Message | undefined> {
     const ids = messages.map(({ id }) => id);
-    const known = groupBy(await findTenantIds(store, names, ids), ({ id }) => id);
+    const known = Map.groupBy(await findTenantIds(store, names, ids), ({ id }) => id);
     return messages.find((message) =>
       known.get(message.id)?.some((one) => one.producer === message.producer && hasPayload(message, one)),
     );

@@ -1,4 +1,3 @@
-import { groupBy } from "../../util/group-by.ts";
 import { textArray } from "../array.ts";
 import { queryByIndex, type StoreCore } from "../connection.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
@@ -46,7 +45,7 @@ async function unstoredRows(store: StoreCore): Promise<readonly Row[]> {
   const unstored = (await listFailing(store)).filter(
     ({ waitsFor, code }) => waitsFor === "sender" && code === "payload-key-missing",
   );
-  return [...groupBy(unstored, ({ consumer }) => consumer)].map(([consumer, { length }]) => ({
+  return [...Map.groupBy(unstored, ({ consumer }) => consumer)].map(([consumer, { length }]) => ({
     consumer,
     keyId: undefined,
     code: "payload-key-missing",

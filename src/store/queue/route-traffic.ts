@@ -1,5 +1,4 @@
 import { isStray, type RefusalReason } from "../../message/refusal-reason.ts";
-import { groupBy } from "../../util/group-by.ts";
 import { textArray } from "../array.ts";
 import { noneIfForbidden, queryByIndex, type StoreCore } from "../connection.ts";
 import { stuckAfterMs } from "../stuck/stuck.ts";
@@ -109,8 +108,8 @@ export async function trafficOf(
   ];
   // A role with rights on only some tables still sees what waits.
   const rows = await queryByIndex<Row>(store, trafficSql(), values).catch(noneIfForbidden);
-  const bySource = groupBy(rows, ({ consumer, source }) => `${consumer}\0${source}`);
-  return [...groupBy(names, ({ consumer, route }) => `${consumer}\0${route}`).values()].map((own) => {
+  const bySource = Map.groupBy(rows, ({ consumer, source }) => `${consumer}\0${source}`);
+  return [...Map.groupBy(names, ({ consumer, route }) => `${consumer}\0${route}`).values()].map((own) => {
     const { consumer, route } = own[0]!;
     const counts = own.flatMap(({ source }) => bySource.get(`${consumer}\0${source}`) ?? []);
     const lastTakenMs = agoOf(counts, "taken");
@@ -175,7 +174,7 @@ type Counted = "messages" | "inWeek" | "inDay";
 /** The reasons that have a count, the most frequent first. */
 function byReason(counts: readonly Row[], counted: Counted): Reasons {
   const refusals = counts.filter((row) => /^(refused|unstored) /.test(row.outcome) && row[counted] > 0);
-  return [...groupBy(refusals, ({ outcome }) => outcome.split(" ")[1])]
+  return [...Map.groupBy(refusals, ({ outcome }) => outcome.split(" ")[1])]
     .map(([reason, rows]) => [reason as RefusalReason, sumOf(rows, counted)] as const)
     .sort((a, b) => b[1] - a[1]);
 }

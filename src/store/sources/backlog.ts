@@ -1,4 +1,3 @@
-import { groupBy } from "../../util/group-by.ts";
 import { textArray } from "../array.ts";
 import { query, type StoreCore } from "../connection.ts";
 import { sourceKey, type SourceReader } from "./progress.ts";
@@ -108,7 +107,7 @@ export async function listBacklogs(
   consumers?: readonly string[],
 ): Promise<readonly SourceBacklog[]> {
   const readers = await query<Reader>(store, readersSql, [consumers && textArray(consumers)]);
-  const sources = groupBy(readers, ({ consumer, source }) => JSON.stringify([consumer, source]));
+  const sources = Map.groupBy(readers, ({ consumer, source }) => JSON.stringify([consumer, source]));
   return [...sources.values()].flatMap((same) => {
     if (same.some(({ backlog }) => backlog === undefined)) return [];
     const { consumer, source } = same[0]!;
@@ -124,7 +123,7 @@ export async function listBacklogs(
  */
 function countWaiting(reports: readonly BacklogReport[]): number {
   let total = 0;
-  for (const [name, views] of groupBy(
+  for (const [name, views] of Map.groupBy(
     reports.flatMap(({ waiting }) => waiting),
     (part) => part.name,
   )) {
@@ -141,7 +140,7 @@ function standingForAll(reports: readonly BacklogReport[]): readonly StandingPar
   );
   if (heldUp.length > 0)
     return [heldUp.reduce((longest, one) => (one.forMs > longest.forMs ? one : longest))];
-  const parts = groupBy(
+  const parts = Map.groupBy(
     reports.flatMap(({ standing }) => standing),
     ({ name }) => name,
   );

@@ -1,4 +1,3 @@
-import { groupBy } from "../../util/group-by.ts";
 import { textArray } from "../array.ts";
 import { queryByIndex, type StoreCore } from "../connection.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
@@ -60,7 +59,7 @@ export async function downRecipients(
   // A breaker keeps only its last 1,000 digests.
   const byTenant = new Map(breakers.map((row) => [row.tenant, row]));
   const effects = await queryByIndex<EffectRow>(store, effectsSql, [textArray([queue]), count]);
-  const groups = groupBy(effects, ({ digest, tenant, lastFailedAt }) => {
+  const groups = Map.groupBy(effects, ({ digest, tenant, lastFailedAt }) => {
     const row = byDigest.get(digest) ?? byTenant.get(tenant);
     return row && lastFailedAt.getTime() - row.savedAt.getTime() < savedWithinMs ? row : undefined;
   });

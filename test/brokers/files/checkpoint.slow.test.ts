@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseCheckpoint, type CheckpointStore } from "../../../src/brokers/files/checkpoint.ts";
 import type { Delivery, Settlement } from "../../../src/inbox/source.ts";
 import { ack, ids, memoryStore, ownDirectory, work } from "./harness.ts";
@@ -81,7 +81,7 @@ test("after a crash at any point nothing is lost, and all that was handed over b
   writeFileSync(path, content);
 
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.integer({ min: 1, max: count }),
       fc.integer({ min: 0, max: 2 ** 31 }),
       fc.integer({ min: 0, max: 100 }),

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createLineSplitter, type Line } from "../../../src/brokers/files/line-splitter.ts";
 
 function split(chunks: readonly Uint8Array[], maxLineBytes = 1_000, keptBytes = 4, start = 0): Line[] {
@@ -57,7 +57,7 @@ test("of a line that is too long the place, the length, a digest and a prefix ar
   assert.equal(last!.bytes.toString(), "c");
 });
 
-test("however the bytes are cut into chunks, the lines, their places and their digests are the same", () => {
+test("however the bytes are cut into chunks, the lines, their places and their digests are the same", async () => {
   const piece = fc.constantFrom(
     "\n",
     "\r\n",
@@ -71,7 +71,7 @@ test("however the bytes are cut into chunks, the lines, their places and their d
     "\u0000",
     "{}",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(piece, { maxLength: 60 }),
       fc.array(fc.nat(200), { maxLength: 12 }),

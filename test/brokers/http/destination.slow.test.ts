@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { Webhook } from "standardwebhooks";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { formatByName } from "../../../src/message/formats/formats.ts";
 import { isAgain, isRefused, isSent, kindOf, type Again, type Answer } from "../../../src/relay/answer.ts";
 import { binaryEvent, eventSource } from "../../../src/relay/cloud-event.ts";
@@ -113,7 +113,7 @@ test("whatever id, key and type an effect has, the receiving side's inbox reads 
     .string({ unit: "binary", minLength: 1, maxLength: 60 })
     .filter((one) => !one.includes("\0"));
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       text,
       text,
       fc.option(text),

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createPartitionLog, type LogEntry } from "../../../src/brokers/kafka/partition-log.ts";
 import { recordAt } from "./record-at.ts";
 
-test("the position to commit is the lowest unsettled offset, whatever the order of settling and the gaps", () => {
+test("the position to commit is the lowest unsettled offset, whatever the order of settling and the gaps", async () => {
   const records = fc.array(fc.record({ gap: fc.nat(5), messages: fc.nat(3) }), { maxLength: 60 });
-  fc.assert(
-    fc.property(fc.bigInt(0n, 2n ** 62n), records, fc.infiniteStream(fc.nat()), (start, list, choices) => {
+  await fc.assert(
+    fc.property(fc.bigInt(0n, 2n ** 62n), records, fc.iterator(fc.nat()), (start, list, choices) => {
       const log = createPartitionLog(start);
       const open: LogEntry[] = [];
       const left = new Map<LogEntry, number>();

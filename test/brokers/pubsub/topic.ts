@@ -1,5 +1,4 @@
 import { v1, type protos } from "@google-cloud/pubsub";
-import { groupBy } from "../../../src/util/group-by.ts";
 import { chunksOf } from "../../../src/util/in-parallel.ts";
 import { localPubsub } from "../../support/pubsub-client.ts";
 
@@ -17,7 +16,7 @@ export async function createTopic(apiEndpoint: string, name: string, settings: S
   return {
     ...{ name, client, topic, subscription, subscriber },
     async publish(messages: readonly Published[]): Promise<void> {
-      for (const list of groupBy(messages, ({ orderingKey }) => orderingKey).values())
+      for (const list of Map.groupBy(messages, ({ orderingKey }) => orderingKey).values())
         for (const chunk of chunksOf(list, 1_000))
           await publisher.publish({ topic, messages: chunk }, { isBundling: false });
     },

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { AmqplibChannel } from "../../../src/brokers/rabbitmq/amqplib.ts";
 import type { AmqpMessage } from "../../../src/rabbitmq.ts";
 import { AckTracker, type UnackedMessage } from "../../../src/brokers/rabbitmq/ack-tracker.ts";
@@ -51,11 +51,11 @@ const message = (tag: number, bytes = 10): AmqpMessage => ({
   body: new Uint8Array(bytes),
 });
 
-test("whatever the order, each delivery is acknowledged or given back once, and what is open stays open", () => {
-  fc.assert(
+test("whatever the order, each delivery is acknowledged or given back once, and what is open stays open", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.integer({ min: 1, max: 3 }), fc.boolean()), { minLength: 1, maxLength: 60 }),
-      fc.infiniteStream(fc.nat(1_000)),
+      fc.iterator(fc.nat(1_000)),
       fc.nat(5),
       (plan, picks, leaveOpen) => {
         const broker = brokerChannel();
@@ -76,10 +76,10 @@ test("whatever the order, each delivery is acknowledged or given back once, and 
         }
         const open = new Set<number>();
         while (work.length > leaveOpen) {
-          time += picks.next().value;
-          const [next] = work.splice(picks.next().value % work.length, 1);
+          time += picks.next().value!;
+          const [next] = work.splice(picks.next().value! % work.length, 1);
           next!();
-          if (picks.next().value % 4 === 0) assert.equal(tracker.flush(picks.next().value % 2 === 0), 0);
+          if (picks.next().value! % 4 === 0) assert.equal(tracker.flush(picks.next().value! % 2 === 0), 0);
         }
         tracker.flush(true);
         for (const tag of broker.open) open.add(tag);

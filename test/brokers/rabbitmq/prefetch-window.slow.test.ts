@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PrefetchWindow, type WindowOptions } from "../../../src/brokers/rabbitmq/prefetch-window.ts";
 import { clientOf, drive, testQueue } from "./support.ts";
 
@@ -57,9 +57,9 @@ test("messages that turn out large later make it shrink, before more of them com
   assert.ok(window.size <= 100, String(window.size));
 });
 
-test("whatever happens, the size is from 1 to what the protocol and the options allow, and comes to rest", () => {
+test("whatever happens, the size is from 1 to what the protocol and the options allow, and comes to rest", async () => {
   const facts = fc.tuple(fc.nat(100_000), fc.nat(2 ** 31));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.record({ most: fc.integer({ min: 1, max: 65_535 }) }),
       fc.array(fc.tuple(fc.nat(10_000_000), fc.nat(3_600_000), facts), { maxLength: 40 }),

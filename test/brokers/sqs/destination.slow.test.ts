@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { formats } from "../../../src/index.ts";
 import { isAgain, isRefused, isSent, type Answer } from "../../../src/relay/answer.ts";
 import {
@@ -203,7 +203,7 @@ test("a request whose answer is lost is ambiguous, whatever was in it", async ()
 
 test("no message of a key is sent beside or before an earlier one, however requests end", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(
         fc.record({
           key: fc.option(fc.constantFrom("a", "b", "c")),

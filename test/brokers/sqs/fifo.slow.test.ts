@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { formats } from "../../../src/index.ts";
 import { GroupOrder, type Grouped } from "../../../src/brokers/group-order.ts";
 import { sqs } from "../../../src/sqs.ts";
@@ -68,9 +68,9 @@ interface Entry extends Grouped {
   readonly number: number;
 }
 
-test("whatever succeeds and fails in whatever order: one of a group at a time, done in order, nothing done behind one that is not", () => {
+test("whatever succeeds and fails in whatever order: one of a group at a time, done in order, nothing done behind one that is not", async () => {
   const step = fc.record({ group: fc.constantFrom("a", "b", undefined), done: fc.boolean(), pick: fc.nat() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const order = new GroupOrder<Entry>();
       const begun: Entry[] = [];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   PermanentError,
   postgres,
@@ -347,7 +347,7 @@ test(
     const form = fc.constantFrom<"tx" | "statements" | "set">("tx", "statements", "set");
     let run = 0;
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.array(delivery, { maxLength: 40 }), { minLength: 1, maxLength: 3 }),
         form,
         async (batches, shape) => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { z } from "zod";
 import { PermanentError } from "../../../src/errors.ts";
 import { quarantine, retryIn, type MessageHandler } from "../../../src/inbox/handler.ts";
@@ -160,14 +160,14 @@ test("gives its connection back whatever the handler does", async (t) => {
   assert.equal(world.pool.totalCount - world.pool.idleCount, 0);
 });
 
-test("the outline never takes hidden words for control, and never misses a statement behind a hidden part", () => {
+test("the outline never takes hidden words for control, and never misses a statement behind a hidden part", async () => {
   const hidden = fc
     .tuple(fc.constantFrom("'", '"', "$$", "$t$", "/*", "--"), fc.stringMatching(/^[a-z;: ]*$/))
     .map(([open, inner]) => {
       const close = open === "/*" ? "*/" : open === "--" ? "\n" : open;
       return `${open}${inner} ; commit ; ${close}`;
     });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(hidden, { maxLength: 4 }), (parts) => {
       const inside = `select ${parts.join(" , ")} `;
       assert.ok(!controlIn(inside).ends && sqlStatements(inside).length === 1, inside);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { withdraw } from "../../../src/inbox/outage/withdrawn.ts";
 import type { LogAsk } from "../../../src/inbox/source.ts";
 import { postgres, quarantine } from "../../../src/index.ts";
@@ -345,7 +345,7 @@ test("whatever fails, whoever takes over: each record of each log is applied onc
   const { member, applied, cursor } = await openLogs(t);
   let round = 0;
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.record({ size: fc.integer({ min: 1, max: 25 }), bad: fc.nat(30), back: fc.nat(10) }), {
         minLength: 1,
         maxLength: 3,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { statement } from "../../../src/index.ts";
 import { controlIn } from "../../../src/util/sql-text/transaction-control.ts";
 import { message, testInbox } from "../support.ts";
@@ -61,7 +61,7 @@ test("finds what ends or begins a transaction, wherever it stands, and nothing e
   for (const text of harmless) assert.equal(controlIn(text).ends, false, text);
 });
 
-test("no comment, string or statement in front hides it, and none of them is taken for it", () => {
+test("no comment, string or statement in front hides it, and none of them is taken for it", async () => {
   const body = fc.string({ unit: "binary", maxLength: 20 });
   const cloak = fc.oneof(
     body.map((text) => `--${text.replace(/[\r\n]/g, " ")}\n`),
@@ -71,7 +71,7 @@ test("no comment, string or statement in front hides it, and none of them is tak
     body.map((text) => `select "${text.replaceAll('"', '""')}; commit";`),
     body.map((text) => `select $q$${text.replaceAll("$", "")}; commit $q$;`),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(cloak, { maxLength: 6 }), (cloaks) => {
       assert.equal(controlIn(`${cloaks.join("")}commit`).ends, true);
       assert.equal(controlIn(`${cloaks.join("")}select 1`).ends, false);

@@ -4,7 +4,6 @@ import { test, type TestContext } from "node:test";
 import type pg from "pg";
 import { statement, type MessageHandler } from "../../../src/index.ts";
 import type { MessageInput } from "../../../src/message/message.ts";
-import { groupBy } from "../../../src/util/group-by.ts";
 import { testPool } from "../../support/postgres.ts";
 import { testRandom } from "../../support/seed.ts";
 import { runOf } from "../memory-run.ts";
@@ -187,7 +186,7 @@ for (const [way, send] of Object.entries(ways)) {
           inbox: inboxWith({ lanes: oneLane ? 1 : undefined }),
           handler: handlerFor(bodies, style, outside),
           messages,
-          shares: [...groupBy(messages, shareOf).values()],
+          shares: [...Map.groupBy(messages, shareOf).values()],
         });
 
         const told = JSON.stringify({ round, main, beside, from, style, oneLane, keyed, keys });

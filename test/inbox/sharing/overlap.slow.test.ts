@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import postgresJs from "postgres";
 import { PermanentError, postgres, type MessageHandler } from "../../../src/index.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
@@ -61,7 +61,7 @@ test(
     let round = 0;
     let together = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(program, { minLength: 2, maxLength: 40 }), async (programs) => {
+      fc.property(fc.array(program, { minLength: 2, maxLength: 40 }), async (programs) => {
         round++;
         await pool.query("truncate cell");
         await pool.query("insert into cell select n, n from generate_series(0, 2) n");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PermanentError, retryIn, type MessageHandler } from "../../../src/index.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 import { effectsInOrder, listSource, until } from "./support.ts";
@@ -36,7 +36,7 @@ test(
     const { inboxWith, pool, store, quarantined } = await testInbox(t, {}, { max: 24 });
     let round = 0;
     await fc.assert(
-      fc.asyncProperty(play, async ({ list, how, parts, workers, lanes, maxBatch }) => {
+      fc.property(play, async ({ list, how, parts, workers, lanes, maxBatch }) => {
         await pool.query("truncate applied");
         const consumer = `c${round++}`;
         const make = () =>

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Item } from "../../../src/inbox/item.ts";
 import { KeyLines } from "../../../src/inbox/worker/key-lines.ts";
 import { takeBatch } from "../../../src/inbox/worker/take-batch.ts";
@@ -57,12 +57,12 @@ for (const before of ["new", "stored"] as const) {
   }
 }
 
-test("each message is taken once, and the new and the stored messages of a key each keep their order", () => {
+test("each message is taken once, and the new and the stored messages of a key each keep their order", async () => {
   const add = fc.tuple(fc.constantFrom("new" as const, "stored" as const), fc.constantFrom(..."abcdef"));
   const steps = fc.array(fc.oneof(add, add, add, fc.integer({ min: 1, max: 4 })), { minLength: 60 });
   const lineOf = ({ order, pending }: Item) => `${order} ${pending === undefined}`;
   const byLine = (items: Item[]) => items.toSorted((a, b) => lineOf(a).localeCompare(lineOf(b)));
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.integer({ min: 1, max: 2 }), (list, lanes) => {
       const lines = new KeyLines();
       const [added, taken]: [Item[], Item[]] = [[], []];

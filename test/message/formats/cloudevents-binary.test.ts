@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { cloudevents } from "../../../src/message/formats/cloudevents-format.ts";
 import { identityDigest } from "../../../src/message/identity.ts";
 import { readAll, readOne, refuseOne } from "./read.ts";
@@ -155,12 +155,12 @@ test("a batch rejects its bad events one by one", () => {
   assert.deepEqual(readAll(cloudevents(), { headers, body: "[]" }), []);
 });
 
-test("binary and structured mode agree on every event that both can carry", () => {
+test("binary and structured mode agree on every event that both can carry", async () => {
   const text = fc
     .string({ unit: "grapheme", minLength: 1, maxLength: 30 })
     // A text header with U+FFFD is refused: its client could not decode it.
     .filter((value) => !/[\0\ufffd]/.test(value));
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, fc.json(), (id, source, data) => {
       const event = { ...attributes, id, source };
       const binary = readOne(cloudevents(), {

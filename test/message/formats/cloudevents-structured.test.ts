@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readCloudEvent } from "../../../src/message/formats/cloudevents.ts";
 import { identityDigest } from "../../../src/message/identity.ts";
 import { isRejected } from "../../../src/message/message.ts";
@@ -164,11 +164,11 @@ test("a tenant comes from the connection, never from the event", () => {
   assert.equal(received.tenant, "eu");
 });
 
-test("however an event is written again, its identity and its canonical fingerprint stay", () => {
+test("however an event is written again, its identity and its canonical fingerprint stay", async () => {
   const attribute = fc
     .string({ unit: "grapheme", minLength: 1, maxLength: 20 })
     .filter((text) => !text.includes("\0"));
-  fc.assert(
+  await fc.assert(
     fc.property(
       attribute,
       attribute,
@@ -191,12 +191,12 @@ test("however an event is written again, its identity and its canonical fingerpr
   );
 });
 
-test("no document makes the reader throw", () => {
+test("no document makes the reader throw", async () => {
   const edits = fc.array(
     fc.tuple(fc.nat(), fc.constantFrom("", "{", "}", "[", '"', "\\", ",", ":", "\u0000", "null", "7")),
     { maxLength: 5 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(edits, (list) => {
       let text = JSON.stringify({ ...event, time: "2026-03-02T08:15:30Z" });
       for (const [place, insert] of list) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { edifact } from "../../../src/message/formats/edifact.ts";
 import { edifactDecoder } from "../../../src/message/formats/edifact-charset.ts";
 import { x12 } from "../../../src/message/formats/x12.ts";
@@ -24,12 +24,12 @@ const interchange = (
   return `${una}UNB+${charset}+${sender}+991:14+260302:0915+${reference}${rest}'${body}UNZ+1+${reference}'`;
 };
 
-test("whatever separators a UNA chooses, and whatever the reference holds, it is read as it was meant", () => {
+test("whatever separators a UNA chooses, and whatever the reference holds, it is read as it was meant", async () => {
   const separators = fc.shuffledSubarray([...":+?'*|~^!#"], { minLength: 4, maxLength: 4 });
   const reference = fc
     .array(fc.constantFrom(..."A1:+?'*|~^!# "), { minLength: 1, maxLength: 14 })
     .map((list) => list.join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(
       separators,
       reference,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { firstOf } from "../../../src/message/formats/first-of.ts";
 import type { Format, RawDelivery } from "../../../src/message/formats/format.ts";
 import { isRejected } from "../../../src/message/message.ts";
@@ -173,12 +173,12 @@ const outcome = (item: ReturnType<Format["read"]>[number]): unknown =>
       : [item.received.producer, item.received.id, item.received.key];
 
 for (const format of [...allFormats, firstOf(...allFormats)]) {
-  test(`${format.name.slice(0, 30)}: broken deliveries never make it throw, hang or make up an id`, () => {
+  test(`${format.name.slice(0, 30)}: broken deliveries never make it throw, hang or make up an id`, async () => {
     // Whole rounds, so that a slow machine checks some too.
     const endsAt = performance.now() + milliseconds;
     let seed = fc.readConfigureGlobal().seed ?? Date.now();
     do {
-      fc.assert(
+      await fc.assert(
         fc.property(broken, (delivery) => check(format, delivery)),
         { numRuns: 200, seed: seed++ },
       );
@@ -186,7 +186,7 @@ for (const format of [...allFormats, firstOf(...allFormats)]) {
   });
 }
 
-test("deliveries of wholly unknown kind never make any format throw", () => {
+test("deliveries of wholly unknown kind never make any format throw", async () => {
   const wild = fc.record({
     body: fc.oneof(fc.uint8Array(), fc.string({ unit: "binary" }), fc.constant(null)),
     headers: fc.anything(),
@@ -194,7 +194,7 @@ test("deliveries of wholly unknown kind never make any format throw", () => {
     key: fc.anything(),
     channel: fc.option(fc.string(), { nil: undefined }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(wild, (delivery) => {
       for (const format of allFormats) check(format, delivery);
     }),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beginningOf, chooseIdentity, deliveriesIn } from "../../../src/cli/input/file-identity.ts";
 import { capturedDeliveries } from "../../../src/message/formats/captured.ts";
 import { identifyDeliveries } from "../../../src/message/formats/identify.ts";
@@ -149,7 +149,7 @@ test("the fingerprint is the format's own, or the one that was asked for", () =>
   assert.match(identifyOne({ by: "json", except: ["/sentAt"] }).why.fingerprint, /without \/sentAt/);
 });
 
-test("no file makes it throw", () => {
+test("no file makes it throw", async () => {
   const piece = fc.constantFrom(
     '{"headers":',
     '{"body":',
@@ -172,7 +172,7 @@ test("no file makes it throw", () => {
     "null",
     "7",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.array(piece, { maxLength: 8 }).map((list) => Buffer.from(list.join(""))),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { as4 } from "../../../src/message/formats/as4.ts";
 import type { Format, RawDelivery } from "../../../src/message/formats/format.ts";
 import { formatByName } from "../../../src/message/formats/formats.ts";
@@ -92,8 +92,8 @@ const documents: Readonly<
 };
 
 for (const [name, { format, document, rest }] of Object.entries(documents)) {
-  test(`${name}: a message that is written again keeps its identity, its key and its canonical fingerprint`, () => {
-    fc.assert(
+  test(`${name}: a message that is written again keeps its identity, its key and its canonical fingerprint`, async () => {
+    await fc.assert(
       fc.property(document, fc.nat(), (value, seed) => {
         const first = readOne(format, { ...rest, body: JSON.stringify(value) });
         const again = readOne(format, { ...rest, body: Buffer.from(rewritten(value, seed)) });
@@ -106,8 +106,8 @@ for (const [name, { format, document, rest }] of Object.entries(documents)) {
   });
 }
 
-test("S3 through SNS, in a queue twice: one identity", () => {
-  fc.assert(
+test("S3 through SNS, in a queue twice: one identity", async () => {
+  await fc.assert(
     fc.property(text, text, text, (key, first, second) => {
       const record = {
         eventName: "e",
@@ -127,12 +127,12 @@ test("S3 through SNS, in a queue twice: one identity", () => {
   );
 });
 
-test("AS4: a resend with another prefix, timestamp, white space and layout keeps identity and fingerprint", () => {
+test("AS4: a resend with another prefix, timestamp, white space and layout keeps identity and fingerprint", async () => {
   const envelope = sampleBytes("15-as4-usermessage.xml").toString();
   const first = readOne(as4(), { body: envelope });
   const prefix = fc.constantFrom("ns1", "eb3", "a", "_x");
   const space = fc.constantFrom("", " ", "\n\t", "\r\n  ", "<!-- resent -->");
-  fc.assert(
+  await fc.assert(
     fc.property(
       prefix,
       prefix,

@@ -22,7 +22,7 @@ import { json } from "../../../src/message/formats/json.ts";
 import { rabbitmq } from "../../../src/message/formats/rabbitmq.ts";
 import { sqs } from "../../../src/message/formats/sqs.ts";
 import { github, standardWebhooks, stripe } from "../../../src/message/formats/public.ts";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { allFormats } from "./corpus.ts";
 import { ignoreOne, readOne, refuseOne } from "./read.ts";
 
@@ -265,11 +265,11 @@ test("every format has its name in the registry, and unknown names are refused w
   assert.equal(toFormat(own), own);
 });
 
-test("joined names never run together", () => {
+test("joined names never run together", async () => {
   const part = fc
     .array(fc.constantFrom("a", "|", "%", "7", "C", "25"), { maxLength: 4 })
     .map((list) => list.join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(part, { minLength: 1, maxLength: 4 }),
       fc.array(part, { minLength: 1, maxLength: 4 }),

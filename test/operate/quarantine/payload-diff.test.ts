@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { applyPatch } from "diff";
 import { payloadDiff } from "../../../src/operate/payload-diff.ts";
 
@@ -31,7 +31,7 @@ test("texts are compared line by line, bytes and tombstones by their size", asyn
 test("the diff leads from the one to the other, for any JSON", async () => {
   const pretty = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.integer()), fc.array(fc.integer()), async (a, b) => {
+    fc.property(fc.array(fc.integer()), fc.array(fc.integer()), async (a, b) => {
       const diff = await payloadDiff(bytes(JSON.stringify(a)), bytes(JSON.stringify(b)));
       if (JSON.stringify(a) === JSON.stringify(b)) assert.match(diff, /the same/);
       else assert.equal(applyPatch(pretty(a), diff), pretty(b));

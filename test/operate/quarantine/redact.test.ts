@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createRedaction } from "../../../src/operate/redact.ts";
 
 test("a named part is hidden and everything else stays as it is written", () => {
@@ -24,10 +24,10 @@ test("a named part is hidden and everything else stays as it is written", () => 
   for (const [text, shown] of table) assert.equal(payload(text), shown);
 });
 
-test("no value at a named path is ever shown, whatever stands around it", () => {
+test("no value at a named path is ever shown, whatever stands around it", async () => {
   const secret = "S3CRET";
   const { payload } = createRedaction({ redact: ["/a/b", "/list/*/b"] });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json(), fc.json(), fc.array(fc.json(), { maxLength: 3 }), (one, two, others) => {
       const hidden = `{"${secret}":[${one},"${secret}"]}`;
       const list = others.map((other) => `{"c":${other},"b":${hidden}}`).join(",");

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type pg from "pg";
 import { bundle } from "../../../scripts/bundle.ts";
 import { InboxError, PermanentError } from "../../../src/errors.ts";
@@ -260,7 +260,7 @@ async function decideAtRandom(admin: Admin, choose: () => number, over: () => bo
 }
 
 test("relays and decisions at random: the order of each key holds, and each effect is sent or discarded once", async (t) => {
-  const numbers = fc.sample(fc.nat(9), { numRuns: 4_000, seed: 20_301 });
+  const numbers = await fc.sample(fc.nat(9), { numRuns: 4_000, seed: 20_301 });
   let next = 0;
   const choose = (): number => numbers[next++ % numbers.length]!;
   const place = await testOutbox(t);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createRedaction } from "../../../src/operate/redact.ts";
 import { showEntry } from "../../../src/operate/show-entry.ts";
 import { showPayload } from "../../../src/operate/shown-body.ts";
@@ -50,7 +50,7 @@ test("no view of an entry shows a redacted part: not the body, not the repair, n
     });
   let shownOnes = 0;
   await fc.assert(
-    fc.asyncProperty(body, body, async (payload, repaired) => {
+    fc.property(body, body, async (payload, repaired) => {
       const shown = await showEntry(redaction, entryOf(payload, repaired));
       assert.doesNotMatch(JSON.stringify(shown), /S3CRET/);
       if (shown.body?.payload.kind === "text") shownOnes++;

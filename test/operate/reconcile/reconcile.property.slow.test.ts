@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { computeFingerprint } from "../../../src/message/fingerprint.ts";
 import type { SentMessage, SentSource } from "../../../src/operate/reconcile/sent.ts";
 import { ledgerCase } from "./ledger-case.ts";
@@ -47,7 +47,7 @@ test("says what a comparison of every pair would say, whatever lies on both side
   const { pool, fill, compare } = await ledgerCase(t);
   let differed = 0;
   await fc.assert(
-    fc.asyncProperty(seeds, fc.integer({ min: 1, max: 50 }), async (all, maxDigests) => {
+    fc.property(seeds, fc.integer({ min: 1, max: 50 }), async (all, maxDigests) => {
       await pool.query("truncate message");
       await fill(
         all

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { receiveMessage } from "../../../src/message/create-message.ts";
 import { paced, type PaceClock } from "../../../src/operate/replay/paced.ts";
 import type { Delivery, Intake, Source } from "../../../src/inbox/source.ts";
@@ -67,7 +67,7 @@ function handedOver(perSecond: number) {
 test("whatever comes in whatever portions, no span of time has more than the rate and one part", async () => {
   const portions = fc.array(fc.tuple(fc.nat(300), fc.nat(3_000)), { minLength: 1, maxLength: 6 });
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 1, max: 2_000 }), portions, async (rate, list) => {
+    fc.property(fc.integer({ min: 1, max: 2_000 }), portions, async (rate, list) => {
       const { clock, source: _, at, start, give } = handedOver(rate);
       await start();
       const given: Promise<void>[] = [];

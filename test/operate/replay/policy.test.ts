@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { migrationConsumer, projection, replayTarget } from "../../../src/operate/replay/policy.ts";
 import { InboxError } from "../../../src/errors.ts";
 
@@ -57,16 +57,16 @@ test("names that are none are refused", () => {
   for (const call of wrong) assert.throws(call, code("invalid-option"), String(call));
 });
 
-test("no two corrections have one name, and no two versions", () => {
+test("no two corrections have one name, and no two versions", async () => {
   const name = fc.string({ minLength: 1, maxLength: 8, unit: fc.constantFrom("a", "#", "@", "1") });
   const migration = fc.string({ minLength: 1, maxLength: 8, unit: fc.constantFrom("a", "@", "1") });
-  fc.assert(
+  await fc.assert(
     fc.property(name, migration, name, migration, (of, one, other, two) => {
       const same = of === other && one === two;
       assert.equal(migrationConsumer(of, one) === migrationConsumer(other, two), same);
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       name,
       fc.integer({ min: 1, max: 99 }),

@@ -32,6 +32,6 @@ const running = replay({
 });
 const report = await running.finished;
 process.send?.({ report });
-process.disconnect();
+process.disconnect!();
 await consumer.close();
 await pool.end();

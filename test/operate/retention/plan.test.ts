@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseDuration, showDuration } from "../../../src/util/duration.ts";
 import type { BrokerFacts } from "../../../src/brokers/broker-facts.ts";
 import type { DeclaredFacts } from "../../../src/operate/retention/scenarios.ts";
@@ -202,8 +202,8 @@ const someBroker = fc.record<BrokerFacts>({
   ),
 });
 
-test("a plan's own window has no fault, one a millisecond shorter than the longest reach has", () => {
-  fc.assert(
+test("a plan's own window has no fault, one a millisecond shorter than the longest reach has", async () => {
+  await fc.assert(
     fc.property(fc.array(someBroker, { maxLength: 3 }), someDeclared, (brokers, declared) => {
       const made = plan(brokers, declared);
       assert.deepEqual(windowFaults(made, made.windowMs), []);
@@ -213,8 +213,8 @@ test("a plan's own window has no fault, one a millisecond shorter than the longe
   );
 });
 
-test("a longer fact never makes the window shorter", () => {
-  fc.assert(
+test("a longer fact never makes the window shorter", async () => {
+  await fc.assert(
     fc.property(
       fc.array(someBroker, { maxLength: 3 }),
       someDeclared,

@@ -1,7 +1,6 @@
 // npm run programs: runs generated handlers through each client. See test/system/README.md.
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { groupBy } from "../../../src/util/group-by.ts";
 import { Permits } from "../../../src/util/permits.ts";
 import type { Released } from "../../releases/releases.ts";
 import { startTestServer } from "../../support/server.ts";
@@ -29,7 +28,7 @@ const isRight = ({ isApplied, faults, excused }: Verdict): boolean =>
   isApplied && faults.length + excused.length === 0;
 
 const countsOf = (labels: readonly string[]): string[] =>
-  [...groupBy(labels, (label) => label)].map(([label, same]) => `  ${same.length} × ${label}`);
+  [...Map.groupBy(labels, (label) => label)].map(([label, same]) => `  ${same.length} × ${label}`);
 
 /** Lists the programs that a release applies rightly, and that are refused now. */
 async function newlyRefused(job: Job, now: readonly Verdict[], release: Released): Promise<string[]> {

@@ -1,7 +1,6 @@
 // Runs programs on one client, says whose fault each finding is, and shrinks those that are ours.
 import { ignore } from "../../../src/errors.ts";
 import { errorToStore } from "../../../src/message/error-text.ts";
-import { groupBy } from "../../../src/util/group-by.ts";
 import { within } from "../../../src/util/within.ts";
 import { openClient, type Client } from "./clients.ts";
 import { isPossible, type Can } from "./generate.ts";
@@ -59,7 +58,7 @@ export class Survey implements AsyncDisposable {
   /** Resolves with a verdict for each program, in their order. */
   async run(programs: readonly Program[]): Promise<Verdict[]> {
     const verdicts = new Map<Program, Verdict>();
-    const groups = groupBy(
+    const groups = Map.groupBy(
       programs,
       (program) => `${program.mode === "db"} ${program.way} ${isSlow(program)}`,
     );

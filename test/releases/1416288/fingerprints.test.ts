@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { computeFingerprint } from "../../../src/message/fingerprint.ts";
 import { importReleased } from "../build-release.ts";
 
@@ -17,7 +17,7 @@ test("the mode j1 gives the JSON fingerprints of 1416288", async () => {
     "[".repeat(501) + "]".repeat(501),
   );
   const payloads = fc.oneof(document, fc.json(), fc.uint8Array(), odd);
-  fc.assert(
+  await fc.assert(
     fc.property(payloads, fc.constantFrom("", "-/a", "-/a/0,/b/1"), (payload, except) => {
       assert.equal(
         computeFingerprint(`j1${except}`, payload).digest,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { accept } from "../../../src/store/queue/accept.ts";
 import { idsOf, keyed, name, stored, testStore } from "../support.ts";
 
@@ -126,7 +126,7 @@ test("keeps any key, type and header and any bytes", { timeout: 60_000 }, async 
   );
   let n = 0;
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(
         fc.record({
           key: fc.option(text, { nil: undefined }),

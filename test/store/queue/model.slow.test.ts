@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decide } from "../../../src/store/quarantine/decide.ts";
 import { listQuarantine } from "../../../src/store/quarantine/list-quarantine.ts";
 import { quarantineMessage } from "../../../src/store/quarantine/quarantine-message.ts";
@@ -246,7 +246,7 @@ test(
   async (t) => {
     const at = await testStore(t);
     await fc.assert(
-      fc.asyncProperty(fc.array(command, { maxLength: 80, size: "max" }), async (steps) => {
+      fc.property(fc.array(command, { maxLength: 80, size: "max" }), async (steps) => {
         await at.pool.query("truncate message, waiting, parked_key, quarantine, attempt, decision, slot");
         await openSlots(at.store, [name.consumer]);
         const play = new Play(at);

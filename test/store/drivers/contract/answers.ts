@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { code, type Contract } from "./bench.ts";
 
 /** What statements are answered, alone and in bursts. */
@@ -12,7 +12,7 @@ export function answersContract({ contract }: Contract): void {
     const kinds = ["int", "text", "two", "rows", "show", "insert", "update", "none"] as const;
     let next = 0;
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.constantFrom(...kinds), { maxLength: 40 }),
         fc.boolean(),
         async (plan, inside) => {

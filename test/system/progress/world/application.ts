@@ -1,6 +1,5 @@
 import type pg from "pg";
 import type { Consumer } from "../../../../src/index.ts";
-import { groupBy } from "../../../../src/util/group-by.ts";
 import type { Books, Entry } from "../judge/books.ts";
 import { routesOf } from "../scenario.ts";
 import { sleep } from "./clock.ts";
@@ -20,7 +19,7 @@ const mostSingle = 8;
 export async function runApplication(application: Application): Promise<void> {
   const { books } = application;
   const entries = [...books.entries.values()];
-  const stores = [...groupBy(entries, ({ job }) => job.atMs)].flatMap(([atMs, group]) =>
+  const stores = [...Map.groupBy(entries, ({ job }) => job.atMs)].flatMap(([atMs, group]) =>
     books.scenario.hearsCommits && group.length <= mostSingle
       ? group.map((entry) => ({ atMs, run: () => storeHeard(application, entry) }))
       : [{ atMs, run: () => store(application, group) }],
