@@ -9,20 +9,31 @@ import type {
 import { handle, type Context, type Release } from "./service.ts";
 import type { World } from "./world.ts";
 
+const pools = new WeakMap<World, pg.Pool>();
+
+/** The application's own pool. Its connections end with the case's database. */
+function poolOf(world: World): pg.Pool {
+  if (!pools.has(world)) {
+    const pool = new pg.Pool({ connectionString: world.database.line.url, max: 10, allowExitOnIdle: true });
+    pool.on("error", () => undefined).on("connect", (client) => client.on("error", () => undefined));
+    pools.set(world, pool);
+  }
+  return pools.get(world)!;
+}
+
 /** Does the handler's work as the work of `processInTransaction`, in a transaction of the application. */
 export async function applyInOwnTransaction(
   world: World,
   { consumer, release }: { readonly consumer: Consumer; readonly release: Release },
   given: JsonMessageInput,
 ): Promise<JoinedResult<unknown>> {
-  const client = new pg.Client(world.database.line.url).on("error", () => undefined);
+  const client = await poolOf(world).connect();
   const effects: Omit<EffectInput, "id">[] = [];
   const context = {
     tx: { query: ({ text, values }: BuiltStatement) => client.query(text, [...values]) },
     outbox: { send: (effect: Omit<EffectInput, "id">) => effects.push(effect) },
   } as unknown as Context;
   try {
-    await client.connect();
     await client.query("begin");
     const result = await consumer
       .route(release.route)
@@ -33,9 +44,13 @@ export async function applyInOwnTransaction(
         return statement;
       });
     await client.query("commit");
+    client.release();
     return result;
-  } finally {
-    // That rolls back what has not committed.
-    await client.end();
+  } catch (error) {
+    await client.query("rollback").then(
+      () => client.release(),
+      () => client.release(true),
+    );
+    throw error;
   }
 }
