@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, realpathSync, renameSync, writeFileSync } from "node:fs";
-import { basename, join, resolve } from "node:path";
-import { build } from "esbuild";
+import { basename, dirname, join, resolve } from "node:path";
+import { build, type Plugin } from "esbuild";
+import { readSqlIn } from "../src/store/schema/read-sql.ts";
 
 const cache = resolve(import.meta.dirname, "../.cache");
 const directory = join(cache, "bundles");
@@ -10,6 +11,16 @@ const installed = [cache, join(cache, "confluent")]
   .filter(existsSync)
   .map((at) => join(realpathSync(at), "*"));
 
+/** Puts the texts of the schema's `.sql` files into the module that would read them. */
+const inlinedSql: Plugin = {
+  name: "inlined-sql",
+  setup(plugin) {
+    plugin.onLoad({ filter: /schema[/\\]sql-files\.ts$/ }, ({ path }) => ({
+      contents: `export const sqlFiles = () => (${JSON.stringify(readSqlIn(dirname(path)))});`,
+    }));
+  },
+};
+
 /** How the project's code is made JavaScript for Node.js; packages stay outside. */
 export const forNode = {
   bundle: true,
@@ -17,6 +28,7 @@ export const forNode = {
   format: "esm",
   target: "node26",
   packages: "external",
+  plugins: [inlinedSql] as Plugin[],
 } as const;
 
 /** A program that is no file: its code, as if it were one of this name in this directory. */

@@ -14,7 +14,6 @@ export const eachPush: Readonly<Record<"guards" | "wider", readonly string[]>> =
     "examples/guide-blocks.",
     "docs.",
     "reference.",
-    "live-schema.",
     "built-modules.",
     // The tables of ways in, of senders and of webhooks that are sent once.
     "consumer/ways-in",

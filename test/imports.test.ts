@@ -89,7 +89,7 @@ test("no export is assigned again, because the package's CommonJS form would kee
   assert.deepEqual(changing, []);
 });
 
-test("the bundle of a service that does not migrate has none of the schema's steps", async () => {
+test("the bundle of a service that does not migrate has none of the schema's SQL", async () => {
   const { outputFiles } = await build({
     ...forNode,
     stdin: {

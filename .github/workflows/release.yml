@@ -44,8 +44,6 @@ jobs:
         run: npm install --global npm@12
       - name: Install and build
         run: npm ci
-      - name: Check that the schema steps are frozen
-        run: npm run prepublishOnly
       - name: Stage
         env:
           # Only for the first release, because a package must exist before it can have a trusted publisher.

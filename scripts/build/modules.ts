@@ -38,7 +38,7 @@ export async function buildModules(root: string): Promise<BuiltModule[]> {
     ...forNode,
     absWorkingDir: root,
     entryPoints: { ...entries, ...layerEntries },
-    plugins: [await inLayers(root, entries), onlyVersion],
+    plugins: [...forNode.plugins, await inLayers(root, entries), onlyVersion],
     outdir: "dist",
     splitting: true,
     chunkNames: "shared/[hash]",

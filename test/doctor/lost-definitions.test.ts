@@ -14,7 +14,9 @@ test("the doctor names lost views and functions, and the guide's query brings th
   const column = async (sql: string) =>
     (await pool.query<{ name: string }>(sql)).rows.map(({ name }) => name).sort();
   assert.deepEqual(
-    await column("select proname as name from pg_proc where pronamespace = 'inbox'::regnamespace"),
+    await column(
+      "select proname as name from pg_proc where pronamespace = 'inbox'::regnamespace and (prosrc <> '' or prosqlbody is not null)",
+    ),
     functionNames().toSorted(),
     "Run npm run schema.",
   );

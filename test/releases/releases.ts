@@ -2,13 +2,13 @@
 interface ReleaseRow {
   readonly commit: string;
   readonly version: string;
-  /** The number of its schema steps. */
+  /** The version of its schema. */
   readonly schemaVersion: number;
   /** A time after its dump was written, at which all leases in the dump had ended. `write-release.ts` prints it. */
   readonly afterDump: string;
 }
 
-/** Its schema is converted. Those of all later releases are migrated step by step. */
+/** Its schema is converted. Those of all later releases are upgraded. */
 const firstRelease = {
   commit: "1416288",
   version: "0.1.0",
@@ -16,7 +16,7 @@ const firstRelease = {
   afterDump: "2026-12-25T03:00:00Z",
 } as const satisfies ReleaseRow;
 
-/** The releases whose schemas are migrated step by step, oldest first. Add each new release here. */
+/** The releases whose schemas are upgraded, oldest first. Add each new release here. */
 export const rollingReleases = [
   { commit: "4b8679f", version: "0.1.0", schemaVersion: 1, afterDump: "2026-12-25T03:00:00Z" },
   { commit: "a35947f0", version: "0.2.0", schemaVersion: 8, afterDump: "2026-12-25T22:00:00Z" },

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { migrate } from "../../src/index.ts";
-import { thisRelease } from "../../src/store/schema/release.ts";
+import { thisVersion } from "../../src/store/schema/check-schema.ts";
 import { ownServer, testDatabase, testPool, type TestDatabase } from "../support/postgres.ts";
 import { releasesFrom, rollingReleases, type Released } from "./releases.ts";
 import { restoreDump } from "./restore-dump.ts";
@@ -31,7 +31,7 @@ for (const { commit, schemaVersion } of rollingReleases)
     const database = await databaseFor(t, commit);
     await restoreDump(commit, database);
     const { from, to } = await migrate(database.pool, { schema: database.schema });
-    assert.deepEqual([from, to], [schemaVersion, thisRelease.steps.length]);
+    assert.deepEqual([from, to], [schemaVersion, thisVersion.schemaVersion]);
     const shop = openShop(database);
     const added = await Promise.all(releasesFrom("4b8679f", commit).map(casesAddedBy));
     const all: readonly Cases[] = [storedCases, ...added];

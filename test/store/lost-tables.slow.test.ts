@@ -7,7 +7,6 @@ import pg from "pg";
 import { defineConsumer, migrate, postgres, printMigrations } from "../../src/index.ts";
 import type { MessageHandler } from "../../src/inbox/handler.ts";
 import { tablesAt } from "../../src/store/schema/lost-tables.ts";
-import { thisRelease } from "../../src/store/schema/release.ts";
 import { runHere } from "../cli/in-process.ts";
 import { memoryBroker, payment, sumOf, tenantDatabase } from "../inbox/many-schemas/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -24,14 +23,6 @@ const drop = (pool: pg.Pool, schema: string, tables: readonly string[]): Promise
   pool.query(`drop table ${tables.map((table) => `${schema}.${table}`).join()} cascade`);
 const tableCount = async (pool: pg.Pool): Promise<number | null> =>
   (await pool.query("select from pg_tables where schemaname = 'inbox'")).rowCount;
-
-test("lost-tables.ts lists the tables of each step", () => {
-  const created = ["migration"];
-  for (const [i, { sql }] of thisRelease.steps.entries()) {
-    for (const [, table] of sql("inbox").matchAll(/^create table inbox\.(\w+)/gm)) created.push(table!);
-    assert.deepEqual(tablesAt(i + 1).toSorted(), created.toSorted(), `step ${i + 1}`);
-  }
-});
 
 for (const tables of [all, ["message"], ["migration"], ["inbox_history"]])
   test(`without ${tables === all ? "any table" : tables.join()}, every check tells of the loss, and none creates a table`, async (t) => {

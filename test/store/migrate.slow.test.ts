@@ -6,17 +6,19 @@ import type pg from "pg";
 import { migrate, postgres, printMigrations, type InboxError } from "../../src/index.ts";
 import { driverFor } from "../../src/store/drivers/detect.ts";
 import { ping } from "../../src/store/ping.ts";
-import { checkSchema, isOlder } from "../../src/store/schema/check-schema.ts";
+import { checkSchema, isOlder, thisVersion } from "../../src/store/schema/check-schema.ts";
 import { migrateSchema } from "../../src/store/schema/install.ts";
-import { thisRelease, type Release } from "../../src/store/schema/release.ts";
+import type { Release } from "../../src/store/schema/release.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import { testDatabase, testPool, testUrl } from "../support/postgres.ts";
+import { laterRelease } from "./later-release.ts";
 import { TestRoute } from "../support/route.ts";
+import { installOldSchema } from "../releases/old-schema.ts";
 
 test("the release is that of the package", () => {
   const text = readFileSync(join(import.meta.dirname, "../../package.json"), "utf8");
-  assert.equal(thisRelease.version, (JSON.parse(text) as { version: string }).version);
+  assert.equal(thisVersion.version, (JSON.parse(text) as { version: string }).version);
 });
 
 test("compares releases by their numbers", () => {
@@ -34,39 +36,35 @@ test("compares releases by their numbers", () => {
   assert.equal(isOlder("0.2.0-beta.1", "0.2.0"), false);
 });
 
-const steps = thisRelease.steps.length;
+const { schemaVersion } = thisVersion;
 
-/** A release with one more step, and which older ones that step lets go on. */
-const later = (version: string, oldestRelease: string): Release => ({
+/** A release with one more upgrade. Processes older than `oldest` refuse its schema. */
+const later = (version: string, oldest: string): Release => ({
+  ...laterRelease({ note: ["alter table inbox.message add column note text"] }),
   version,
-  steps: [
-    ...thisRelease.steps,
-    {
-      ...{ name: "note", oldestRelease, alters: ["message"] },
-      sql: (schema) => `alter table ${schema}.message add column note text`,
-    },
-  ],
+  previous: { version: oldest, schemaVersion },
 });
 
-test("a process goes on and starts beside a newer schema, and migrates nothing, if the new step lets it", async (t) => {
+test("a process goes on and starts beside a newer schema, and migrates nothing, if the new release lets it", async (t) => {
   const { pool, schema } = await testDatabase(t);
   const driver = driverFor(pool);
   const next = later("98.0.0", "0.1.0");
-  assert.deepEqual(
-    (await migrateSchema(driver, { schema })).applied,
-    thisRelease.steps.map(({ name }) => name),
-  );
+  assert.deepEqual((await migrateSchema(driver, { schema })).applied, ["baseline"]);
   const running = postgres(pool, { schema });
   await ping(running);
   assert.deepEqual(await migrateSchema(driver, { schema }, next), {
-    from: steps,
-    to: steps + 1,
-    applied: ["note"],
+    from: schemaVersion,
+    to: schemaVersion + 1,
+    applied: ["note", "functions"],
   });
   await ping(running);
   // A process of the old release that starts now, as after a rollback.
   await ping(postgres(pool, { schema }));
-  assert.deepEqual(await migrate(pool, { schema }), { from: steps + 1, to: steps + 1, applied: [] });
+  assert.deepEqual(await migrate(pool, { schema }), {
+    from: schemaVersion + 1,
+    to: schemaVersion + 1,
+    applied: [],
+  });
 });
 
 test("a migration lets running processes go on while a long transaction is in its way", async (t) => {
@@ -99,16 +97,14 @@ test("a migration lets running processes go on while a long transaction is in it
   });
   end();
   assert.equal((await long).outcome, "applied");
-  assert.deepEqual((await migrated).applied, ["note"]);
+  assert.deepEqual((await migrated).applied, ["note", "functions"]);
 });
 
-test("a migration ends when someone cancels one of its steps", async (t) => {
+test("a migration ends when someone cancels one of its upgrades", async (t) => {
   const { pool, schema } = await testDatabase(t);
-  const step = {
-    ...thisRelease.steps[0]!,
-    sql: () => "select pg_cancel_backend(pg_backend_pid()), pg_sleep(60)",
-  };
-  const migrated = migrateSchema(driverFor(pool), { schema }, { version: "0.1.0", steps: [step] });
+  await migrate(pool, { schema });
+  const next = laterRelease({ slow: ["select pg_cancel_backend(pg_backend_pid()), pg_sleep(60)"] });
+  const migrated = migrateSchema(driverFor(pool), { schema }, next);
   await assert.rejects(migrated, { code: "57014" });
 });
 
@@ -118,12 +114,12 @@ test("a process refuses to start if the schema needs a later release, and says w
   await migrateSchema(driver, { schema }, later("99.0.0", "98.0.0"));
   const tooOld = {
     code: "schema-newer",
-    message: new RegExp(`version ${steps + 1} and needs transactional-inbox 98.0.0 or later`),
+    message: new RegExp(`version ${schemaVersion + 1} and needs transactional-inbox 98.0.0 or later`),
   };
   await assert.rejects(ping(postgres(pool, { schema })), tooOld);
   await assert.rejects(migrate(pool, { schema }), tooOld);
   const connection = await driver.connect(5_000);
-  await checkSchema(connection, schema, { ...thisRelease, version: "98.0.1" });
+  await checkSchema(connection, schema, { ...thisVersion, version: "98.0.1" });
   connection.release();
 });
 
@@ -133,7 +129,7 @@ test("a new release refuses the schema of an old one until that is migrated", as
   const connection = await driverFor(pool).connect(5_000);
   await assert.rejects(checkSchema(connection, schema, later("98.0.0", "0.1.0")), {
     code: "schema-outdated",
-    message: new RegExp(`is at version ${steps}, this release needs ${steps + 1}`),
+    message: new RegExp(`is at version ${schemaVersion}, this release needs ${schemaVersion + 1}`),
   });
   connection.release();
 });
@@ -207,7 +203,7 @@ test("needs no right to create schemas where the schema is there", async (t) => 
   const { pool, schema } = await testDatabase(t);
   const limited = await testRole(t, pool, `${schema}_role`);
   await pool.query(`grant usage, create on schema ${schema} to ${schema}_role`);
-  assert.equal((await migrate(limited, { schema })).applied.length, thisRelease.steps.length);
+  assert.deepEqual((await migrate(limited, { schema })).applied, ["baseline"]);
 });
 
 test("finds nothing to do for a role that may only use the tables, and says what to grant to one that may not", async (t) => {
@@ -234,14 +230,37 @@ test("finds nothing to do for a role that may only use the tables, and says what
   await ping(postgres(limited, { schema }));
 });
 
+test("a role that does not own the functions cannot upgrade them, and is told who can", async (t) => {
+  const { pool, schema } = await testDatabase(t);
+  const role = `${schema}_role`;
+  const limited = await testRole(t, pool, role);
+  await migrate(pool, { schema, role });
+  await pool.query(`grant create on schema ${schema} to ${role}`);
+  await assert.rejects(migrateSchema(driverFor(limited), { schema }, laterRelease({})), {
+    code: "rights-missing",
+    message: /must be owner of function.*Migrate as the role that owns the tables/,
+  });
+});
+
+test("functions are replaced only when the version rises", async (t) => {
+  const { pool, schema } = await testDatabase(t);
+  const next = laterRelease({});
+  const functions = next.functions.map((text) =>
+    text.replace(/^(.*inbox\.stamp\([^]*\nreturn ).*/, "$1'next'"),
+  );
+  await migrate(pool, { schema });
+  assert.deepEqual((await migrateSchema(driverFor(pool), { schema }, { ...next, functions })).applied, [
+    "functions",
+  ]);
+  await migrate(pool, { schema });
+  await pool.query(await printMigrations({ schema }));
+  assert.deepEqual((await pool.query("select stamp()")).rows, [{ stamp: "next" }]);
+});
+
 test("a role with rights on only some tables gets those of worker on the new table breaker", async (t) => {
   const { pool, schema } = await testDatabase(t);
   const limited = await testRole(t, pool, `${schema}_role`);
-  await migrateSchema(
-    driverFor(pool),
-    { schema },
-    { version: "0.4.0", steps: thisRelease.steps.slice(0, 19) },
-  );
+  await installOldSchema({ pool, schema }, 19);
   await pool.query(
     `grant usage on schema ${schema} to ${schema}_role; grant select on worker to ${schema}_role`,
   );
@@ -253,11 +272,7 @@ test("a role with rights on only some tables gets those of worker on the new tab
 test("a role with rights on only some tables gets those of tally on the new table route_tally", async (t) => {
   const { pool, schema } = await testDatabase(t);
   const limited = await testRole(t, pool, `${schema}_role`);
-  await migrateSchema(
-    driverFor(pool),
-    { schema },
-    { version: "0.6.0", steps: thisRelease.steps.slice(0, 26) },
-  );
+  await installOldSchema({ pool, schema }, 26);
   await pool.query(
     `grant usage on schema ${schema} to ${schema}_role; grant select on tally to ${schema}_role`,
   );
@@ -269,8 +284,7 @@ test("a role with rights on only some tables gets those of tally on the new tabl
 test("a role with rights on only some tables gets those of ledger_stretch on the new table stretch", async (t) => {
   const { pool, schema } = await testDatabase(t);
   const limited = await testRole(t, pool, `${schema}_role`);
-  const released = { version: "0.11.0", steps: thisRelease.steps.slice(0, 46) };
-  await migrateSchema(driverFor(pool), { schema }, released);
+  await installOldSchema({ pool, schema }, 46);
   await pool.query(
     `grant usage on schema ${schema} to ${schema}_role; grant all on ledger_stretch to ${schema}_role`,
   );
@@ -334,7 +348,7 @@ for (const level of ["serializable", "repeatable read"]) {
       const applied = (await all).map((one) =>
         one.status === "fulfilled" ? one.value.applied.length : String(one.reason),
       );
-      assert.deepEqual(applied.sort(), [...Array<number>(11).fill(0), thisRelease.steps.length]);
+      assert.deepEqual(applied.sort(), [...Array<number>(11).fill(0), 1]);
     },
   );
 }
@@ -367,7 +381,7 @@ test("says what is wrong with a schema that is not installed", async (t) => {
   await assert.rejects(check(), { code: "schema-outdated", message: /is at version 0, this release needs/ });
 });
 
-test("rolls a failing step back whole and gives the connection back", async (t) => {
+test("rolls a failing migration back whole and gives the connection back", async (t) => {
   const { pool, schema } = await testDatabase(t);
   await pool.query("create table quarantine (something int)");
   await assert.rejects(migrate(pool, { schema }), { code: "42P07" });
@@ -377,5 +391,5 @@ test("rolls a failing step back whole and gives the connection back", async (t) 
   );
   assert.deepEqual(rows, [{ table_name: "quarantine" }]);
   await pool.query("drop table quarantine");
-  assert.equal((await migrate(pool, { schema })).applied.length, thisRelease.steps.length);
+  assert.deepEqual((await migrate(pool, { schema })).applied, ["baseline"]);
 });

@@ -1,10 +1,11 @@
 import { execFileSync } from "node:child_process";
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
 import { forNode } from "../../scripts/bundle.ts";
+import { thisRelease } from "../../src/store/schema/release.ts";
 import { buildReleased } from "../releases/build-release.ts";
 import type { Released } from "../releases/restore-dump.ts";
 
@@ -14,30 +15,33 @@ const root = resolve(import.meta.dirname, "../..");
 export interface Releases {
   /** An earlier release, as it was built from its own commit. */
   readonly now: string;
-  /** The last commit, with one more step that adds a column to the busiest tables. `now` can work with them. */
+  /** The last commit, with one more upgrade that adds a column to the busiest tables. `now` can work with them. */
   readonly next: string;
   /** `now` and `next` refuse to start after its migration. */
   readonly breaking: string;
   remove(): void;
 }
 
-/** Every claim uses them. The steps of this release alter other tables. */
+/** Every claim uses them. The upgrades of this release alter other tables. */
 const alters = ["message", "message_closed"];
 
-/** Appends a release to the end of release.ts, as if someone had written it there and in check-schema.ts. */
-const nextRelease = (version: string, column: string, oldestRelease: string): string => `
-import { thisVersion as ${column}Version } from "./check-schema.ts";
-Object.assign(thisRelease, {
-  version: "${version}",
-  steps: [...thisRelease.steps, {
-    name: "${column}",
-    oldestRelease: "${oldestRelease}",
-    alters: ${JSON.stringify(alters)},
-    sql: (schema) => \`${alters.map((table) => `alter table \${schema}.${table} add column ${column} text;`).join(" ")}\`,
-  }],
-});
-Object.assign(${column}Version, thisRelease);
-`;
+/** Turns a clone into a later release, with an upgrade that adds a column. Processes older than `oldest` refuse its schema. */
+function writeRelease(clone: string, version: string, column: string, oldest: string): void {
+  const edit = (path: string, change: (text: string) => string): void =>
+    writeFileSync(join(clone, path), change(readFileSync(join(clone, path), "utf8")));
+  const folder = "src/store/schema";
+  edit("package.json", (text) => JSON.stringify({ ...(JSON.parse(text) as object), version }));
+  edit(`${folder}/release.ts`, (text) => text.replace(/(?<=previous: \{ version: ")[\d.]+/, oldest));
+  edit(`${folder}/check-schema.ts`, (text) =>
+    text.replace(/(?<=\{ version, schemaVersion: )\d+/, (last) => {
+      const upgrade = alters
+        .map((table) => `alter table inbox.${table} add column ${column} text;`)
+        .join("\n");
+      writeFileSync(join(clone, folder, `upgrades/${Number(last) + 1}-${column}.sql`), upgrade);
+      return String(Number(last) + 1);
+    }),
+  );
+}
 
 /** Builds a program of this repository from a released commit, and from two that might follow the last commit. */
 export async function buildReleases(commit: Released, program: string): Promise<Releases> {
@@ -53,14 +57,13 @@ export async function buildReleases(commit: Released, program: string): Promise<
     return outfile;
   };
   const release = (version: string, column: string, oldestRelease: string): Promise<string> => {
-    const text = nextRelease(version, column, oldestRelease);
-    appendFileSync(join(clone, "src/store/schema/release.ts"), text);
+    writeRelease(clone, version, column, oldestRelease);
     return bundle(version);
   };
   try {
     return {
       now: await buildReleased(commit, [relative(root, program)]),
-      next: await release("98.0.0", "note", "0.1.0"),
+      next: await release("98.0.0", "note", thisRelease().previous.version),
       breaking: await release("99.0.0", "remark", "99.0.0"),
       remove: () => rmSync(bundles, { recursive: true, force: true }),
     };

@@ -2,23 +2,25 @@ import assert from "node:assert/strict";
 import { describe, test, type TestContext } from "node:test";
 import type pg from "pg";
 import { driverFor } from "../../src/store/drivers/detect.ts";
-import { migrateSchema, printMigrations } from "../../src/store/schema/install.ts";
+import { migrate, migrateSchema, printMigrations } from "../../src/store/schema/install.ts";
 import { thisRelease } from "../../src/store/schema/release.ts";
-import { step } from "../../src/store/schema/step.ts";
+import { thisVersion } from "../../src/store/schema/check-schema.ts";
+import { tablesAt } from "../../src/store/schema/lost-tables.ts";
+import { laterRelease } from "./later-release.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { testDatabase } from "../support/postgres.ts";
 import { inTime, until } from "../support/wait.ts";
+import { installOldSchema } from "../releases/old-schema.ts";
 
 interface Session {
   readonly client: pg.PoolClient;
   readonly pid: number;
 }
 
-/** A schema of 0.11.0, whose next steps alter `worker`, `decision` and `slot`, and a migration tool with an open transaction. */
-async function outdated(t: TestContext) {
+/** An old schema, and a migration tool with an open transaction. The upgrades after version 46 alter `worker`, `decision` and `slot`. */
+async function outdated(t: TestContext, version = 46) {
   const { pool, schema } = await testDatabase(t, { max: 6 });
-  const steps = thisRelease.steps.slice(0, 46);
-  await migrateSchema(driverFor(pool), { schema }, { version: "0.11.0", steps });
+  if (version > 0) await installOldSchema({ pool, schema }, version);
   async function begin(sql = ""): Promise<Session> {
     const client = await pool.connect();
     onTestEnd(t, () => client.release(true));
@@ -33,18 +35,18 @@ async function outdated(t: TestContext) {
     });
   const script = await printMigrations({ schema, transaction: false });
   const toolSession = await begin();
-  return { pool, schema, steps, begin, blocks, script, toolSession, tool: toolSession.client };
+  return { pool, schema, begin, blocks, script, toolSession, tool: toolSession.client };
 }
 
 const versionIn = async (client: pg.Pool | pg.PoolClient): Promise<unknown> =>
   (await client.query<{ max: number }>("select max(version) from migration")).rows[0]!.max;
 
 describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
-  test("the script locks only the tables that its missing steps alter", async (t) => {
+  test("the script locks only the tables that its missing upgrades alter", async (t) => {
     const { begin, script, tool } = await outdated(t);
     await begin("select from log, source, tally, replay");
     await inTime("the script", tool.query(script));
-    assert.equal(await versionIn(tool), thisRelease.steps.length);
+    assert.equal(await versionIn(tool), thisVersion.schemaVersion);
   });
 
   test("the script steps aside for traffic, and finishes after the report", async (t) => {
@@ -56,68 +58,75 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
     await inTime("traffic", pool.query("select from worker, decision, slot"));
     await report.client.query("commit");
     await upgraded;
-    assert.equal(await versionIn(tool), thisRelease.steps.length);
+    assert.equal(await versionIn(tool), thisVersion.schemaVersion);
     assert.deepEqual((await tool.query("show lock_timeout")).rows, [{ lock_timeout: "0" }]);
   });
 
   test("the script gives up, and names the table, the process and the way out", async (t) => {
     const { pool, begin, script, tool } = await outdated(t);
     const { pid } = await begin("select from slot");
-    await assert.rejects(
-      inTime("the script", tool.query(script.replace(/(?<=give_up .*)1 minute/, "1 second"))),
-      {
-        code: "55P03",
-        message: new RegExp(`^Table slot .*pid ${pid}\\b.*Nothing was changed.*inbox migrate`),
-      },
-    );
+    await assert.rejects(inTime("the script", tool.query(script)), {
+      code: "55P03",
+      message: new RegExp(`^Table slot .*pid ${pid}\\b.*Nothing was changed.*inbox migrate`),
+    });
     assert.equal(await versionIn(pool), 46);
   });
 
-  for (const [held, migration] of [
-    ["table", "alter table orders add note text"],
-    ["rows", "update orders set total = 0"],
-  ])
-    for (const when of ["before", "during"])
-      test(`the script gives up soon if a page waits for the ${held} of an earlier migration ${when} its first try`, async (t) => {
-        const { pool, begin, blocks, script, tool, toolSession } = await outdated(t);
-        await pool.query("create table orders as select 1 as total");
-        const report = await begin("select from slot");
-        await tool.query(migration!);
-        await pool.query("create table period_lock ()");
-        const openPage = () => pool.query("select from period_lock; update orders set total = 2");
-        let page = when === "before" ? openPage() : undefined;
-        if (page !== undefined) await blocks(toolSession);
-        const sooner = script.replace(/(?<=give_up .*)1 minute/, "1 hour").replaceAll("'10 s'", "'1 s'");
-        const failed = assert.rejects(inTime("the script", tool.query(sooner)), {
-          code: "55P03",
-          message: /Nothing was changed\. Others are waiting for an earlier migration/,
-        });
-        if (page === undefined) await blocks(report);
-        page ??= openPage();
-        await failed.finally(() => tool.query("rollback"));
-        await page;
-      });
-
-  for (const [waiter, statement] of [
-    ["another replica's Knex", "update knex_migrations_lock set is_locked = 1 where is_locked = 0"],
-    ["a concurrent index build", "create index concurrently on orders (total)"],
-  ])
-    test(`the script does not take ${waiter} for traffic that waits`, async (t) => {
-      const { pool, begin, blocks, script, tool, toolSession } = await outdated(t);
-      await pool.query("create table knex_migrations_lock as select 0 as is_locked");
-      await pool.query("create table orders as select 1 as total");
-      const report = await begin("select from slot");
-      await tool.query("update knex_migrations_lock set is_locked = 1 where is_locked = 0");
-      const sooner = script.replace(/(?<=give_up .*)1 minute/, "10 second").replaceAll("'10 s'", "'1 s'");
-      const failed = assert.rejects(inTime("the script", tool.query(sooner)), {
-        message: /Nothing was changed\. End any transaction that stays open/,
-      });
-      await blocks(report);
-      const waited = pool.query(statement!);
-      await blocks(toolSession);
-      await failed.finally(() => tool.query("rollback"));
-      await waited;
+  test("the script gives up as soon if a page waits for an earlier migration in its transaction", async (t) => {
+    const { pool, begin, blocks, script, tool, toolSession } = await outdated(t);
+    await pool.query("create table orders as select 1 as total");
+    await begin("select from slot");
+    await tool.query("alter table orders add note text");
+    const page = pool.query("update orders set total = 2");
+    await blocks(toolSession);
+    await assert.rejects(inTime("the script", tool.query(script)), {
+      code: "55P03",
+      message: /Nothing was changed/,
     });
+    await tool.query("rollback");
+    await page;
+  });
+
+  test("from the previous release, the script waits for no report, no writer and no vacuum", async (t) => {
+    const { begin, script, tool } = await outdated(t, thisRelease().previous.schemaVersion);
+    const tables = tablesAt(Infinity).filter((table) => table !== "migration");
+    await begin(
+      `select from ledger, seen, any_entry limit 0; lock table ${tables.join()} in row exclusive mode`,
+    );
+    await begin("lock table waiting in share update exclusive mode");
+    await tool.query(script);
+    assert.equal(await versionIn(tool), thisVersion.schemaVersion);
+  });
+
+  for (const version of [0, 46, 51])
+    test(`the script leaves the session's timeouts as it found them, from version ${version}`, async (t) => {
+      const { script, tool } = await outdated(t, version);
+      const timeouts = async () =>
+        (await tool.query("select name, setting from pg_settings where name like '%timeout'")).rows;
+      await tool.query(
+        "set lock_timeout = '7s'; set local statement_timeout = '5min'; set local idle_in_transaction_session_timeout = '1h'",
+      );
+      const before = await timeouts();
+      for (const run of ["first", "second"]) {
+        await tool.query(script);
+        assert.deepEqual(await timeouts(), before, run);
+      }
+    });
+
+  test("the script waits for another migration for longer than the session's statement_timeout", async (t) => {
+    const { pool, schema, begin, script, tool, toolSession } = await outdated(t);
+    const other = await begin(
+      `select pg_advisory_xact_lock(hashtextextended('transactional-inbox ${schema}', 0))`,
+    );
+    await tool.query("set local statement_timeout = '2s'");
+    const upgraded = tool.query(script);
+    const waited =
+      "select from pg_locks where pid = $1 and clock_timestamp() - waitstart > interval '2500 ms'";
+    await Promise.race([upgraded, until(async () => (await pool.query(waited, [toolSession.pid])).rowCount)]);
+    await other.client.query("commit");
+    await upgraded;
+    assert.equal(await versionIn(tool), thisVersion.schemaVersion);
+  });
 
   test("the script commits if a handler holds its table and waits for the rows of an earlier migration", async (t) => {
     const { pool, begin, blocks, script, tool } = await outdated(t);
@@ -132,7 +141,7 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
       code: "40P01",
     });
     await upgraded;
-    assert.equal(await versionIn(tool), thisRelease.steps.length);
+    assert.equal(await versionIn(tool), thisVersion.schemaVersion);
   });
 
   test("the script lets traffic through while it waits for a vacuum", async (t) => {
@@ -145,7 +154,7 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
     await upgraded;
   });
 
-  test("the script fails if a step waits for a lock outside its tables", async (t) => {
+  test("the script fails if it waits for a lock outside its tables", async (t) => {
     const { begin, script, tool } = await outdated(t);
     await begin("insert into migration (version, name, oldest_release) values (47, 'held', '0.1.0')");
     await assert.rejects(inTime("the script", tool.query(script)), { code: "55P03" });
@@ -160,17 +169,43 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
     });
   });
 
-  test("migrate steps aside if a step waits for a lock outside its tables", async (t) => {
-    const { pool, schema, steps, begin, blocks } = await outdated(t);
+  test("migrate steps aside if an upgrade waits for a lock outside its tables", async (t) => {
+    const { pool, schema, begin, blocks } = await outdated(t, 0);
+    await migrate(pool, { schema });
     const index = await begin("lock table tally in share mode");
-    const note = step("note", ["slot"], "comment on table inbox.tally is 'Counts.';");
-    const migrated = migrateSchema(
-      driverFor(pool),
-      { schema },
-      { version: "98.0.0", steps: [...steps, note] },
-    );
+    const next = laterRelease({
+      note: ["alter table inbox.slot add column note text", "delete from inbox.tally"],
+    });
+    const migrated = migrateSchema(driverFor(pool), { schema }, next);
     await blocks(index);
     await inTime("traffic", pool.query("select from slot")).finally(() => index.client.query("commit"));
-    assert.deepEqual((await migrated).applied, ["note"]);
+    assert.deepEqual((await migrated).applied, ["note", "functions"]);
+  });
+
+  test("behind a report, migrate commits each upgrade by itself, and the functions with the last", async (t) => {
+    const { pool, schema, begin } = await outdated(t, 0);
+    await migrate(pool, { schema });
+    const report = await begin("select from tally");
+    const next = laterRelease({
+      first: ["alter table inbox.slot add column note text"],
+      second: ["alter table inbox.tally add column note text"],
+    });
+    const migrated = migrateSchema(driverFor(pool), { schema }, next);
+    await until(async () => (await versionIn(pool)) === thisVersion.schemaVersion + 1).finally(() =>
+      report.client.query("commit"),
+    );
+    assert.deepEqual((await migrated).applied, ["first", "second", "functions"]);
+  });
+
+  test("migrate commits no part of an upgrade from before the previous release", async (t) => {
+    const { pool, schema, begin, blocks } = await outdated(t);
+    const report = await begin("select from slot");
+    const migrated = migrate(pool, { schema });
+    await blocks(report);
+    // This returns when the first try has ended.
+    await pool.query("select from slot");
+    await blocks(report);
+    assert.equal(await versionIn(pool).finally(() => report.client.query("commit")), 46);
+    assert.equal((await migrated).to, thisVersion.schemaVersion);
   });
 });

@@ -25,7 +25,9 @@ async function upgradeAndRollBack(
   t: Scope,
   { commit, schemaVersion }: (typeof rollingReleases)[number],
 ): Promise<void> {
-  const steps = thisRelease.steps.map(({ name }) => name);
+  const upgrades = thisRelease()
+    .upgrades.filter(({ version }) => version > schemaVersion)
+    .map(({ name }) => name);
   const releases = await buildReleases(commit, join(import.meta.dirname, "upgrade-process.ts"));
   onTestEnd(t, releases.remove);
   const { pool, url, schema } = await testDatabase(t);
@@ -59,7 +61,8 @@ async function upgradeAndRollBack(
     }
   };
 
-  assert.deepEqual(await start(releases.now), { migrated: steps.slice(0, schemaVersion) });
+  assert.ok("migrated" in (await start(releases.now)));
+  assert.deepEqual((await pool.query("select max(version) from migration")).rows, [{ max: schemaVersion }]);
   await Promise.all([start(releases.now), start(releases.now)]);
   const operator = startOperator(pool, schema);
   onTestEnd(t, () => operator.stop());
@@ -72,7 +75,7 @@ async function upgradeAndRollBack(
   await reader.query("begin");
   await reader.query("select count(*) from message");
   const report = longReport(reader, pool, schema);
-  await replaceAll(releases.next, [...steps.slice(schemaVersion), "note"]);
+  await replaceAll(releases.next, [...upgrades, "note", "functions"]);
   await report;
   await replaceAll(releases.now, []);
   await stopFeed();
@@ -85,7 +88,7 @@ async function upgradeAndRollBack(
   assert.deepEqual(rows, [{ mails: applied }]);
 
   while (running.length > 0) await end("SIGTERM");
-  assert.deepEqual(await start(releases.breaking), { migrated: ["remark"] });
+  assert.deepEqual(await start(releases.breaking), { migrated: ["remark", "functions"] });
   for (const release of [releases.now, releases.next]) {
     const told = await start(release);
     assert.ok("refused" in told && told.refused === "schema-newer", JSON.stringify(told));

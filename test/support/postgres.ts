@@ -117,7 +117,7 @@ export async function testPool(t: Scope, options: TestPoolOptions = {}): Promise
 
 /**
  * Installs the inbox's tables in a test's schema, over connections that know the catalog already. It sends the script of
- * `inbox migrate --print`, which takes less than half the processor time of `migrate` with its hundreds of statements.
+ * `inbox migrate --print`, which needs only one round trip.
  */
 export async function installInbox({ url, schema }: Pick<TestDatabase, "url" | "schema">): Promise<void> {
   const script = await printMigrations({ schema });

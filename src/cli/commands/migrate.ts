@@ -20,12 +20,9 @@ New messages wait during each attempt: half a second at first, and later up to
 10 seconds. If a schema has lost tables of the inbox, the command creates
 nothing there. With a pattern for --schema, it only warns of such a schema.
 
-The script of --print skips the steps that are installed. If a table stays in
-use for a minute, the script fails and changes nothing. It gives up after ten
-seconds if others wait for an earlier migration in the same transaction. On
-Citus, it waits without a limit for a session that is connected to a worker.
-Until your tool commits, the inbox's tables stay locked, and statement_timeout
-and lock_timeout stay off.
+The script of --print skips what the database has. If a table that it must
+change stays in use, it fails within ten seconds and changes nothing. The tables
+that it changes stay locked until your tool commits.
 
 Examples:
   $ inbox migrate --module consumer.ts --role app

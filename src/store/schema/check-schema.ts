@@ -1,29 +1,29 @@
-// Every store runs this check, so this file must not import the steps: they would be a third of a service's bundle.
+// Every store runs this check, so this file must not import the schema's SQL, which a service does not need.
 import { InboxError } from "../../errors.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
 import { version } from "../version.ts";
 import { absentTables, lossAmong, tablesAt, vitalTables } from "./lost-tables.ts";
-import { needsConversion } from "./migration-table.ts";
+import { needsConversion } from "./conversion/needs-conversion.ts";
 import { explainRights } from "./rights.ts";
 import { quoteSchema, schemaFlag } from "./schema-name.ts";
 
-/** What the check needs to know of a release. */
-interface Known {
+/** The version of a release, and that of its schema. */
+export interface Versions {
   readonly version: string;
-  readonly steps: { readonly length: number };
+  readonly schemaVersion: number;
 }
 
-/** This release, with the number of steps that release.ts lists. A test compares the two. */
-export const thisVersion: Known = { version, steps: { length: 51 } };
+/** Those of this release. `npm run schema` raises the second. */
+export const thisVersion: Versions = { version, schemaVersion: 52 };
 
 /**
- * Throws unless this release can work with the schema: `schema-missing`, `schema-outdated` if steps are missing, and
- * `schema-newer` if a later release has installed a step that needs a later release.
+ * Throws unless this release can work with the schema: `schema-missing`, `schema-outdated` if it must be migrated, and
+ * `schema-newer` if it needs a later release.
  */
 export async function checkSchema(
   connection: DriverConnection,
   name: string,
-  release: Known = thisVersion,
+  release: Versions = thisVersion,
 ): Promise<void> {
   const schema = quoteSchema(name);
   const place = await lookAt(connection, name);
@@ -44,10 +44,10 @@ export async function checkSchema(
   const installed = await readInstalled(connection, schema, release).catch((error: unknown) => {
     throw explainRights(error, useAdvice(name, place));
   });
-  if (installed.version < release.steps.length) {
+  if (installed.version < release.schemaVersion) {
     throw new InboxError(
       "schema-outdated",
-      `Schema ${schema} is at version ${installed.version}, this release needs ${release.steps.length}. Run: npx --no-install inbox migrate${schemaFlag(name)}`,
+      `Schema ${schema} is at version ${installed.version}, this release needs ${release.schemaVersion}. Run: npx --no-install inbox migrate${schemaFlag(name)}`,
     );
   }
   refuseTooOld(name, installed, release);
@@ -111,7 +111,7 @@ export const useAdvice = (name: string, { role }: Place): string =>
 
 interface Installed {
   readonly version: number;
-  /** What the steps need that this release does not know. */
+  /** The releases that the schema's later versions need. */
   readonly needs: readonly string[];
 }
 
@@ -119,19 +119,19 @@ interface Installed {
 export async function readInstalled(
   connection: DriverConnection,
   schema: string,
-  { steps }: Known,
+  { schemaVersion }: Versions,
 ): Promise<Installed> {
   const { rows } = await connection.query<{ version: number; oldest_release: string }>(
     `select version, oldest_release from ${schema}.migration order by version`,
   );
   return {
     version: Number(rows.at(-1)?.version ?? 0),
-    needs: rows.filter(({ version }) => version > steps.length).map((row) => row.oldest_release),
+    needs: rows.filter(({ version }) => version > schemaVersion).map((row) => row.oldest_release),
   };
 }
 
-/** Throws `schema-newer` if an installed step needs a later release. */
-export function refuseTooOld(name: string, { version, needs }: Installed, release: Known): void {
+/** Throws `schema-newer` if the schema needs a later release. */
+export function refuseTooOld(name: string, { version, needs }: Installed, release: Versions): void {
   const needed = needs.find((oldest) => isOlder(release.version, oldest));
   if (needed === undefined) return;
   throw new InboxError(

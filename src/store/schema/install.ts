@@ -3,14 +3,16 @@ import { hasCode, InboxError, invalidOption } from "../../errors.ts";
 import { driverFor } from "../drivers/detect.ts";
 import type { Driver, DriverConnection } from "../drivers/driver.ts";
 import { lookAt, readInstalled, refuseTooOld, useAdvice, type Place } from "./check-schema.ts";
-import { keepPlacement, stepStatements } from "./citus.ts";
+import { nameSchema } from "../in-schema.ts";
+import { alteredBy, missingTables, missingUpgrades, newFunctions, noteVersions } from "./changes.ts";
+import { keepPlacement } from "./citus.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
 import { lossAmong, tablesAt } from "./lost-tables.ts";
-import { limitLockWaits, migrationTable, noteStep, timeoutsOff } from "./migration-table.ts";
 import { thisRelease, type Release } from "./release.ts";
 import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema, schemaFlag } from "./schema-name.ts";
 import { migrationScript, type ScriptOptions } from "./script.ts";
+import { limitLockWaits, timeoutsOff } from "./timeouts.ts";
 import { aFunction, anything, aText, aWholeNumber, checkOptions } from "../../util/options/option-rules.ts";
 
 /** Where to install, and for whom. */
@@ -31,52 +33,58 @@ export interface MigrateResult {
   readonly from: number;
   /** The schema's version now. */
   readonly to: number;
-  /** The names of the steps that ran, in order. If the first is `conversion`, `from` is 13: versions began again after it. */
+  /** What ran, in order: `baseline` for a new schema, or the names of the upgrades and `functions`. If the first is `conversion`, `from` is 13: versions began again after it. */
   readonly applied: readonly string[];
 }
 
 /**
- * Brings the schema to this release's version, in one transaction: all steps or none. Any number of processes may call it at once: one
+ * Brings the schema to this release's version, in one transaction. Any number of processes may call it at once: one
  * works, the others wait and find nothing to do. If a table is in use it tries again, so that running processes go on in the meantime, and then
- * commits each step by itself. If there is nothing to do, it only needs the right to read. It leaves the schema of a later release as it is. Throws `schema-newer` if this
+ * commits each upgrade by itself. If there is nothing to do, it only needs the right to read. It leaves the schema of a later release as it is. Throws `schema-newer` if this
  * release is too old for it, `schema-missing` if installed tables are gone, and `rights-missing` with the grant to run.
  */
 export async function migrateSchema(
   driver: Driver,
   options: MigrateOptions = {},
-  release: Release = thisRelease,
+  release: Release = thisRelease(),
 ): Promise<MigrateResult> {
   let done: MigrateResult | undefined;
-  let mostSteps = Infinity;
+  let isStepwise = false;
   for (let lockMs = firstLockMs; ;) {
     try {
-      const part = await migrateOnce(driver, options, { release, mostSteps, lockMs: Math.round(lockMs) });
+      const part = await migrateOnce(driver, options, { release, isStepwise, lockMs: Math.round(lockMs) });
       done = done?.applied.length
         ? { ...done, to: part.to, applied: [...done.applied, ...part.applied] }
         : part;
-      if (done.to >= release.steps.length) return done;
+      if (done.to >= release.schemaVersion) return done;
       lockMs = firstLockMs;
       await pause(lockMs);
     } catch (error) {
       // A transaction was in the way, or this one lost a deadlock with it. Others go on before the next try.
       if (error !== tablesInUse && !hasCode(error, "40P01") && !hasCode(error, "55P03")) throw error;
-      // Under load, the tables of all steps are never free at once: some transaction holds one while it waits for another.
-      mostSteps = 1;
+      // Under load, the tables of all upgrades are never free at once: some transaction holds one while it waits for another.
+      isStepwise = true;
       await pause(4 * lockMs);
       lockMs = Math.min(lockMs * 1.1, longestLockMs);
     }
   }
 }
 
+/** One try of a migration. */
+interface Attempt {
+  readonly release: Release;
+  /** Whether to run only the next upgrade. */
+  readonly isStepwise: boolean;
+  /** How long traffic may have to wait for the locks. */
+  readonly lockMs: number;
+}
+
 async function migrateOnce(
   driver: Driver,
   options: MigrateOptions,
-  {
-    release,
-    mostSteps,
-    lockMs,
-  }: { readonly release: Release; readonly mostSteps: number; readonly lockMs: number },
+  attempt: Attempt,
 ): Promise<MigrateResult> {
+  const { release, lockMs } = attempt;
   const name = options.schema ?? "inbox";
   const schema = quoteSchema(name);
   const grants = options.role === undefined ? undefined : grantRights(schema, options.role);
@@ -85,12 +93,12 @@ async function migrateOnce(
   try {
     // Whatever the role's default is: what is read under the lock must be what is committed by then.
     await connection.query("begin isolation level read committed");
-    await connection.query(timeoutsOff);
+    await connection.query(`select ${timeoutsOff}`);
     // Held until the transaction ends, so it works through a transaction-mode pooler.
     await connection.query("select pg_advisory_xact_lock(hashtextextended($1::text, 0))", [
       `transactional-inbox ${name}`,
     ]);
-    // A step may need a lock outside its `alters`, while traffic waits for those.
+    // An upgrade may need a lock on more than the tables that it alters, while traffic waits for those.
     await connection.query(`select ${limitLockWaits(lockMs)}`);
     const place = await lookAt(connection, name);
     checkEncoding(place);
@@ -100,57 +108,81 @@ async function migrateOnce(
       advice = `Let the owner of the database run: npx --no-install inbox migrate${schemaFlag(name)} --role ${place.role}. Or let the owner grant the right to create schemas: grant create on database ${place.database} to ${place.role};`;
       await connection.query(`create schema ${schema}`);
     }
-    if (!place.installed) {
-      advice = `Run as the owner of the schema: grant usage, create on schema ${schema} to ${place.role};`;
-      await connection.query(migrationTable(schema));
-    }
-    const converting = place.unconverted ? conversion(schema) : undefined;
-    await connection.query(noteRights(schema));
-    if (converting !== undefined) {
-      advice = ownerAdvice;
-      await convert(connection, converting.beforeSteps, options);
-      await connection.query(migrationTable(schema));
-    }
-    advice = useAdvice(name, place);
-    const installed = await readInstalled(connection, schema, release);
-    refuseTooOld(name, installed, release);
-    if (!place.unconverted) refuseLoss(name, place, Math.max(1, installed.version));
-    if (installed.version === 0 && !place.unconverted) await refuseEmptyVersions(connection, schema);
-    // A new or converted schema is installed whole.
-    const pending = release.steps.slice(
-      installed.version,
-      installed.version === 0 ? Infinity : installed.version + mostSteps,
-    );
+    advice = place.installed
+      ? useAdvice(name, place)
+      : `Run as the owner of the schema: grant usage, create on schema ${schema} to ${place.role};`;
+    const installed = place.unconverted ? 0 : await checkedVersion(connection, name, place, release);
     if (place.installed) advice = ownerAdvice;
-    await lockTables(
-      connection,
-      pending.flatMap(({ alters }) => alters.map((table) => `${schema}.${table}`)),
-      lockMs,
-    );
-    if (pending.length > 0) await connection.query(keepPlacement(schema));
-    for (const [i, step] of pending.entries()) {
-      for (const statement of stepStatements(step, schema)) await connection.query(statement);
-      await connection.query(noteStep(schema, installed.version + i + 1, step));
-      if (converting !== undefined && i === 0) await convert(connection, converting.afterBaseline, options);
-    }
-    if (converting !== undefined) await convert(connection, converting.afterSteps, options);
-    if (place.installed && pending.length > 0) await connection.query(carryRights(schema));
+    const change =
+      installed < release.schemaVersion
+        ? await raiseVersion(connection, { ...attempt, ...options, place, installed })
+        : { to: installed, applied: [] };
     await raiseIfInstalled(connection, schema);
     if (grants !== undefined) await connection.query(grants);
     const { command } = await connection.query("commit");
     if (command !== "COMMIT")
       throw new InboxError("commit-refused", `The migration of schema ${schema} was rolled back.`);
-    return {
-      from: place.unconverted ? 13 : installed.version,
-      to: installed.version + pending.length,
-      applied: [...(place.unconverted ? ["conversion"] : []), ...pending.map((step) => step.name)],
-    };
+    return { from: place.unconverted ? 13 : installed, ...change };
   } catch (error) {
     connection.discard();
     throw explainRights(error, advice);
   } finally {
     connection.release();
   }
+}
+
+/** Returns the schema's version. Throws if this release cannot continue it. */
+async function checkedVersion(
+  connection: DriverConnection,
+  name: string,
+  place: Place,
+  release: Release,
+): Promise<number> {
+  const schema = quoteSchema(name);
+  const installed = place.installed
+    ? await readInstalled(connection, schema, release)
+    : { version: 0, needs: [] };
+  refuseTooOld(name, installed, release);
+  refuseLoss(name, place, Math.max(1, installed.version));
+  if (installed.version === 0) await refuseEmptyVersions(connection, schema);
+  return installed.version;
+}
+
+/** Runs what a schema of the version `installed` lacks. */
+async function raiseVersion(
+  connection: DriverConnection,
+  given: Attempt & MigrateOptions & { readonly place: Place; readonly installed: number },
+): Promise<Omit<MigrateResult, "from">> {
+  const { release, place, installed } = given;
+  const schema = quoteSchema(given.schema ?? "inbox");
+  const run = async (...statements: readonly string[]): Promise<void> => {
+    for (const statement of statements) await connection.query(nameSchema(statement, schema));
+  };
+  const isNew = installed === 0 && !place.unconverted;
+  const missing = isNew ? [] : release.upgrades.filter(({ version }) => version > installed);
+  // Only the previous release may be running. Stopping short of its version would leave it a schema without its functions.
+  const isPart = given.isStepwise && missing.length > 1 && installed >= release.previous.schemaVersion;
+  const upgrades = isPart ? missing.slice(0, 1) : missing;
+  const to = isPart ? upgrades[0]!.version : release.schemaVersion;
+  const converting = place.unconverted ? conversion() : undefined;
+
+  await run(noteRights(schema), keepPlacement);
+  await convert(run, converting?.beforeTables, given);
+  await run(...missingTables(release, to));
+  await convert(run, converting?.afterTables, given);
+  await lockTables(
+    connection,
+    [...new Set(upgrades.flatMap(alteredBy))].map((table) => `${schema}.${table}`),
+    given.lockMs,
+  );
+  if (upgrades.length > 0) await run(missingUpgrades(upgrades));
+  await convert(run, converting?.afterUpgrades, given);
+  if (!isPart) await run(newFunctions(release));
+  await run(noteVersions(release, to));
+  if (isNew) return { to, applied: ["baseline"] };
+  await run(carryRights(schema));
+  const names = upgrades.map(({ name }) => name);
+  return { to, applied: [...(converting ? ["conversion"] : []), ...names, ...(isPart ? [] : ["functions"])] };
 }
 
 /** After a move by logical replication, this also protects processes of earlier releases. */
@@ -167,13 +199,13 @@ const ownerAdvice = "Migrate as the role that owns the tables.";
 
 /** Runs stages of the conversion. Throws `schema-outdated` if one of them refuses. */
 async function convert(
-  connection: DriverConnection,
-  stages: readonly Stage[],
+  run: (sql: string) => Promise<void>,
+  stages: readonly Stage[] | undefined,
   options: MigrateOptions,
 ): Promise<void> {
-  for (const { doing, sql } of stages) {
+  for (const { doing, sql } of stages ?? []) {
     options.onProgress?.(doing);
-    await connection.query(sql).catch((cause: unknown) => {
+    await run(sql).catch((cause: unknown) => {
       if (!hasCode(cause, "55000")) throw cause;
       const text = `Schema ${quoteSchema(options.schema ?? "inbox")} was not converted. ${(cause as Error).message}`;
       throw new InboxError("schema-outdated", text, { cause });
@@ -192,7 +224,7 @@ export async function migrate(pool: unknown, options: MigrateOptions = {}): Prom
   return migrateSchema(driverFor(pool), options);
 }
 
-/** The whole schema as one SQL script, for people who use another migration tool. It skips steps that are installed. */
+/** Resolves with the whole schema as one SQL script, for another migration tool. It skips what the database has. */
 export async function printMigrations(options: ScriptOptions = {}): Promise<string> {
   return migrationScript(options);
 }
@@ -200,11 +232,11 @@ export async function printMigrations(options: ScriptOptions = {}): Promise<stri
 // Twice as long as a transaction usually takes (maxTransactionMs). Where transactions always take longer, the migration has to wait longer.
 const firstLockMs = 500;
 const longestLockMs = 10_000;
-/** Not the server's error: that is the same if someone cancels a step, which must end the migration. */
+/** Not the server's error: that is the same if someone cancels a statement, which must end the migration. */
 const tablesInUse = new Error("Other transactions use the tables.");
 
 /**
- * Waits until no transaction uses these tables, before the first step. Claims that come in the meantime have to wait too, so it gives up after
+ * Waits until no transaction uses these tables, before the first upgrade. Claims that come in the meantime have to wait too, so it gives up after
  * `lockMs`, however many tables there are.
  */
 async function lockTables(
@@ -212,14 +244,8 @@ async function lockTables(
   names: readonly string[],
   lockMs: number,
 ): Promise<void> {
-  // One of the pending steps may create a table that a later one alters.
-  const { rows } = await connection.query<{ tables: string | null }>(
-    `select string_agg(name, ', ' order by n) as tables
-       from unnest(array[${names.map((name) => `'${name}'`).join()}]::text[]) with ordinality as t (name, n)
-      where to_regclass(name) is not null`,
-  );
-  const tables = rows[0]?.tables;
-  if (!tables) return;
+  if (names.length === 0) return;
+  const tables = names.join(", ");
   // Claims do not wait for this lock. It makes the server end an automatic vacuum, which takes a second.
   await connection.query(`lock table ${tables} in share update exclusive mode`);
   await connection.query(`set local statement_timeout = ${lockMs}`);
@@ -243,7 +269,7 @@ function refuseLoss(name: string, { absent }: Place, version: number): void {
   if (loss !== undefined) throw loss;
 }
 
-/** Without its versions, nothing tells which steps the tables have. */
+/** Without its versions, nothing tells which upgrades the tables have. */
 async function refuseEmptyVersions(connection: DriverConnection, schema: string): Promise<void> {
   const { rows } = await connection.query("select 1 where to_regclass($1::text) is not null", [
     `${schema}.message`,

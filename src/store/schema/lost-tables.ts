@@ -15,8 +15,8 @@ export const vitalTables: readonly string[] = [
 const otherBaselineTables =
   "attempt bookmark decision entity housekeeping ledger_stretch log log_owner parked_key replay response retention retention_guard slot source tally timeline worker";
 
-/** The tables that each step creates. A test compares this with the steps. */
-export const tablesByStep = (): Readonly<Record<number, readonly string[]>> => ({
+/** The tables that each version has added. A test compares this with tables.sql. */
+export const tablesByVersion = (): Readonly<Record<number, readonly string[]>> => ({
   1: [...vitalTables, ...otherBaselineTables.split(" ")],
   6: ["route"],
   11: ["effect_key"],
@@ -32,7 +32,7 @@ export const tablesByStep = (): Readonly<Record<number, readonly string[]>> => (
 
 /** Returns the tables of a schema at this version. */
 export const tablesAt = (version: number): readonly string[] =>
-  Object.entries(tablesByStep()).flatMap(([step, tables]) => (Number(step) <= version ? tables : []));
+  Object.entries(tablesByVersion()).flatMap(([step, tables]) => (Number(step) <= version ? tables : []));
 
 /**
  * An SQL condition: an inbox was installed in `n`, a row of `pg_namespace`. Every release has these functions, and schema tools leave them
@@ -44,7 +44,7 @@ export const onceInstalled = `case when has_schema_privilege(n.oid, 'usage')
 
 /** An SQL array of the tables that an installed inbox lacks. It reads the catalog only. `name` and `version` are SQL values. */
 export function absentTables(name: string, version = "t.step"): string {
-  const steps = Object.entries(tablesByStep());
+  const steps = Object.entries(tablesByVersion());
   const numbers = steps.flatMap(([step, tables]) => tables.map(() => step));
   return `array(
   select t.name::text

@@ -1,18 +1,62 @@
-import { version } from "../version.ts";
-import { functionSteps } from "./next/functions.ts";
-import { tableSteps } from "./next/tables.ts";
-import { releasedSteps } from "./released/steps.ts";
-import type { Step } from "./step.ts";
+import { sqlStatements } from "../../util/sql-text/lexer.ts";
+import { thisVersion, type Versions } from "./check-schema.ts";
+import type { SqlFiles } from "./read-sql.ts";
+import { sqlFiles } from "./sql-files.ts";
 
-export type { Step };
-
-/** A release of this package, and the steps it knows. The version of a schema is the number of its steps. */
-export interface Release {
-  readonly version: string;
-  readonly steps: readonly Step[];
+/** The changes of existing tables and of their rows that one version of the schema has brought. */
+export interface Upgrade {
+  readonly version: number;
+  readonly name: string;
+  readonly statements: readonly string[];
 }
 
-const allSteps = (): readonly Step[] => [...releasedSteps(), ...tableSteps(), ...functionSteps()];
+/** A release of this package, and its schema. Statements name tables as in the default schema: `inbox.waiting`. */
+export interface Release extends Versions {
+  /** The oldest release whose processes can work with this schema. Older ones refuse to start. */
+  readonly previous: Versions;
+  /** The statements of tables.sql. */
+  readonly baseline: readonly string[];
+  readonly upgrades: readonly Upgrade[];
+  /** One statement for each function. A function comes after those that it calls, because PostgreSQL checks some bodies at once. */
+  readonly functions: readonly string[];
+}
 
-/** This release. The mark lets bundlers leave the steps out of programs that never migrate. */
-export const thisRelease: Release = { version, steps: /* @__PURE__ */ allSteps() };
+/** Returns this release. */
+export function thisRelease(): Release {
+  const files = sqlFiles();
+  return {
+    ...thisVersion,
+    previous: { version: "0.12.0", schemaVersion: 51 },
+    baseline: statementsOf(files["tables.sql"]!),
+    upgrades: matching(files, /^upgrades\/(\d+)-(.+)\.sql$/).map(([text, version, name]) => ({
+      version: Number(version),
+      name: name!,
+      statements: statementsOf(text),
+    })),
+    functions: calledFirst(
+      new Map(matching(files, /^functions\/.*\b(\w+)\.sql$/).map(([text, name]) => [name!, text])),
+    ),
+  };
+}
+
+/** Returns the text of each file whose path matches, and the groups of that match. */
+const matching = (files: SqlFiles, pattern: RegExp): readonly (readonly [string, ...string[]])[] =>
+  Object.entries(files).flatMap(([path, text]) => {
+    const groups = pattern.exec(path)?.slice(1);
+    return groups === undefined ? [] : [[text, ...groups] as const];
+  });
+
+const statementsOf = (text: string): readonly string[] =>
+  sqlStatements(text).map((tokens) => text.slice(tokens[0]!.at, tokens.at(-1)!.at + tokens.at(-1)!.text.length));
+
+function calledFirst(texts: ReadonlyMap<string, string>): readonly string[] {
+  const seen = new Set<string>();
+  function withCalled(name: string): readonly string[] {
+    const text = texts.get(name);
+    if (text === undefined || seen.has(name)) return [];
+    seen.add(name);
+    const called = [...text.matchAll(/\binbox\.(\w+)\(/g)].flatMap(([, other]) => withCalled(other!));
+    return [...called, ...statementsOf(text)];
+  }
+  return [...texts.keys()].flatMap(withCalled);
+}

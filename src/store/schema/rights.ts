@@ -41,11 +41,10 @@ const lastingTables = [
 ];
 
 /** Functions that every release has. A role that may call one of them needs the new ones too, because old functions call them. */
-const lastingFunctions = ["claim", "accept", "send", "take", "decide"];
+const lastingFunctions = ["claim", "send", "decide"];
 
 /** Notes, until the commit, which tables and functions exist and who may use them. For `carryRights`. */
-export const noteRights = (schema: string): string => `
-do $rights$
+export const noteRights = (schema: string): string => `do $rights$
 begin
 perform set_config('transactional_inbox.rights', json_build_object(
   'known', (select json_agg(oid) from pg_class where relnamespace = '${schema}'::regnamespace),
@@ -60,11 +59,10 @@ perform set_config('transactional_inbox.rights', json_build_object(
                         and a.privilege_type in ('SELECT', 'INSERT', 'UPDATE', 'DELETE')
                       group by 1, 2 having count(distinct c.oid) = ${lastingTables.length}) g))::text, true);
 end
-$rights$;`;
+$rights$`;
 
 /** Gives these roles the same rights on the tables, sequences and functions that the migration has made, so that their processes go on. */
-export const carryRights = (schema: string): string => `
-do $rights$
+export const carryRights = (schema: string): string => `do $rights$
 declare
   noted constant jsonb := current_setting('transactional_inbox.rights');
   command text;
@@ -98,4 +96,4 @@ begin
     execute command;
   end loop;
 end
-$rights$;`;
+$rights$`;

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { rmSync } from "node:fs";
 import test from "node:test";
 import { build } from "esbuild";
+import { forNode } from "../../../scripts/bundle.ts";
 import { batch } from "../../support/route.ts";
 import type { ReplayReport } from "../../../src/operate/replay/replay.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
@@ -50,7 +51,8 @@ test("10,000 messages, replayed by processes that are killed ten times: each app
   onTestEnd(t, () => rmSync(program, { force: true }));
   await build({
     ...{ entryPoints: [join(import.meta.dirname, "replay-process.ts")], outfile: program },
-    ...{ bundle: true, platform: "node", format: "esm", packages: "external", logLevel: "silent" },
+    ...forNode,
+    logLevel: "silent",
   });
 
   /** Runs a process that is killed when it has handled so many messages, or to its end. */

@@ -44,7 +44,7 @@ test("refuses to convert while a worker, a relay or a transaction of the old rel
   const all = await Promise.all([1, 2, 3].map(() => migrate(pool, { schema })));
   assert.deepEqual(
     all.flatMap(({ applied }) => applied.slice(0, 2)),
-    ["conversion", "baseline"],
+    ["conversion", "managed-servers"],
   );
 });
 

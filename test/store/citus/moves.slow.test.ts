@@ -3,10 +3,10 @@ import { test } from "node:test";
 import { driverFor } from "../../../src/store/drivers/detect.ts";
 import { reportUse } from "../../../src/store/retention/report-use.ts";
 import { migrateSchema } from "../../../src/store/schema/install.ts";
-import { thisRelease } from "../../../src/store/schema/release.ts";
 import { testDatabase } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
 import { citusUrl as url, onCluster, openPlace } from "./place.ts";
+import { installOldSchema } from "../../releases/old-schema.ts";
 
 const moveSql = `
 select citus_schema_move($1::text::regnamespace, nodename, nodeport, $2) from pg_dist_node
@@ -46,11 +46,7 @@ test(
     const { pool, schema } = await testDatabase(t, { url });
     const name = async (): Promise<unknown> =>
       (await pool.query<{ name: string }>("select copy_name() as name")).rows[0]!.name;
-    await migrateSchema(
-      driverFor(pool),
-      { schema },
-      { version: "0.3.0", steps: thisRelease.steps.slice(0, 12) },
-    );
+    await installOldSchema({ pool, schema }, 12);
     await pool.query("select citus_schema_distribute($1)", [schema]);
     const before = await name();
     await migrateSchema(driverFor(pool), { schema });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { doctor, type Finding } from "../../../src/doctor/doctor.ts";
 import { migrateSchema } from "../../../src/store/schema/install.ts";
-import { thisRelease } from "../../../src/store/schema/release.ts";
+import { thisVersion } from "../../../src/store/schema/check-schema.ts";
 import { migrationScript } from "../../../src/store/schema/script.ts";
 import { postgres } from "../../../src/store/postgres.ts";
 import type { Store } from "../../../src/store/store.ts";
@@ -11,6 +11,7 @@ import { gate, until } from "../../support/wait.ts";
 import { payment } from "./message-operations.ts";
 import { onCluster, openPlace, recipeFor, citusUrl as url, type Place } from "./place.ts";
 import { commitsOfAccounts, recordRemoteCommands } from "./remote-commands.ts";
+import { installOldSchema } from "../../releases/old-schema.ts";
 
 const aboutCitus = async (store: Store): Promise<readonly Finding[]> =>
   (await doctor(store)).filter(({ code }) => code.startsWith("citus"));
@@ -76,7 +77,7 @@ for (const distributed of ["schema", "accounts"] as const) {
         const schema = await testSchema(t, url);
         const pool = await testPool(t, { url });
         const { driver } = postgres(pool, { schema });
-        await migrateSchema(driver, { schema }, { version: "0.1.0", steps: thisRelease.steps.slice(0, 1) });
+        await installOldSchema({ pool, schema }, 1);
         await pool.query(
           distributed === "schema" ? `select citus_schema_distribute('${schema}')` : recipeFor(schema),
         );
@@ -88,7 +89,7 @@ for (const distributed of ["schema", "accounts"] as const) {
                 (select count(*)::int from pg_class where relnamespace = '${schema}'::regnamespace and relkind = 'r'
                     and oid not in (select logicalrelid from pg_dist_partition)) as plain`,
         );
-        assert.deepEqual(rows, [{ version: thisRelease.steps.length, plain: 0 }]);
+        assert.deepEqual(rows, [{ version: thisVersion.schemaVersion, plain: 0 }]);
       },
     );
   }

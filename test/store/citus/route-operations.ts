@@ -18,7 +18,7 @@ import { entryOf, stored } from "../support.ts";
 import { until } from "../../support/wait.ts";
 import type { Operations } from "./message-operations.ts";
 import { ReservedPlace } from "../../../src/store/queue/reserved-place.ts";
-import { onlyValue, query } from "../../../src/store/connection.ts";
+import { query } from "../../../src/store/connection.ts";
 import { takeAlso } from "../../../src/store/queue/take.ts";
 import { acceptUnapplied } from "../../../src/store/queue/accept-unapplied.ts";
 import { scheduledCall } from "../../support/scheduled-call.ts";
@@ -134,24 +134,16 @@ export const routeOperations: Operations = {
     await waiter.rollback();
     return [whileHeld, afterwards];
   },
-  "call an earlier copy, and take one back from quarantine": async ({ store, pool }) => {
+  "meet an earlier copy, and take one back from quarantine": async ({ store, pool }) => {
     const name = { consumer: "lined", handlerVersion: "1" };
     const [first, second] = ["lined 1", "lined 2"].map((id) => stored(id, { key: "k" }));
     const failure = { code: "handler-failed", error: "no", delayMs: 600_000, attempts: 1 };
     await acceptUnapplied(store, name, 100, [{ ...first!, failure, isCopy: true }, second!]);
-    const { rows } = await pool.query<{ position: string }>(
-      "select position::text from waiting where queue = 'lined' and state = 'ready'",
-    );
-    const positions = rows.map(({ position }) => position);
-    // Release 0.8.0 sends these two statements.
-    await query(store, `select inbox.first_kept('lined', '{""}', true, '{""}', '{k}')`);
-    const call = `select (inbox.call_earlier('lined', '{""}', $1::text::bigint[], 1)::json ->> 'called')::int as called`;
-    const called = await onlyValue(query(store, call, [`{${positions.join()}}`]));
     const awaited = await meetCopy(store, [first!.digest]);
     await quarantineMessage(store, name, entryOf(first!));
     await pool.query("update quarantine set failed_deliveries = 1 where queue = 'lined'");
     const reopened = await meetCopy(store, [first!.digest]);
-    return [called, awaited, reopened, (await findPlaces(store, [first!.digest])).length];
+    return [awaited, reopened, (await findPlaces(store, [first!.digest])).length];
   },
   "store a webhook before a later one, and read their line": async ({ store }) => {
     const name = { consumer: "placed", handlerVersion: "1" };
@@ -192,9 +184,9 @@ export const routeOperations: Operations = {
       await recordLoneTimeout(store, consumer, timeout),
     ];
   },
-  "take as the releases before 0.10.0 do": async ({ store }) => [
-    await query(store, `select slot from inbox.take_from('nobody', ${takeNothing})`),
-    await query(store, `select slot from inbox.take_effects('>nobody', ${takeNothing})`),
+  "take without top-ups": async ({ store }) => [
+    await query(store, `select slot from inbox.take_spread('nobody', ${takeNothing}, 10, false)`),
+    await query(store, `select slot from inbox.take_effects_spread('>nobody', ${takeNothing}, 10, false)`),
   ],
   "make a scheduled call": async ({ inboxWith, admin }) => {
     const inbox = inboxWith({ consumer: "scheduled" });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type pg from "pg";
-import { functionFiles } from "../../../scripts/schema/function-files.ts";
+import { sqlFiles } from "../../../src/store/schema/sql-files.ts";
 import {
   createAdmin,
   defineConsumer,
@@ -223,7 +223,7 @@ test("an erasure clears each column that says so", async (t) => {
 });
 
 test("keep_history keeps each erased column of the history empty, for a repeat and for a second id", () => {
-  const { statement } = functionFiles().find(({ name }) => name === "keep_history")!;
+  const statement = sqlFiles()["functions/history/keep_history.sql"]!;
   const columns = erasedWithMessage.flatMap((name) => /^inbox_history\.(.*)/.exec(name)?.[1] ?? []);
   assert.ok(columns.includes("payload"));
   for (const column of columns)

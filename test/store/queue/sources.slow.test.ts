@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import type pg from "pg";
-import { thisRelease } from "../../../src/store/schema/release.ts";
+import { migrate } from "../../../src/index.ts";
 import { openSlots } from "../../../src/store/queue/slots.ts";
 import { message, testInbox } from "../../inbox/support.ts";
 import { testDatabase } from "../../support/postgres.ts";
+import { installOldSchema } from "../../releases/old-schema.ts";
 
 const many = (key?: string) => Array.from({ length: 5_000 }, (_, i) => message(`m-${i}`, { key }));
 
@@ -22,7 +23,7 @@ async function costOfTake(
     await client.query("begin");
     const before = await read();
     const { rows } = await client.query(
-      "select from take_from('accounting', $1, 10000, 64, 100, 1000000, '{}', '{}', $2)",
+      "select from take_spread('accounting', $1, 10000, 64, 100, 1000000, '{}', '{}', $2, 100, false)",
       [randomUUID(), sources],
     );
     return { taken: rows.length, read: (await read()) - before };
@@ -55,9 +56,7 @@ test("an idle worker does not read the backlog of another source", async (t) => 
 
 test("the migration finds the source of stored messages by their origin", async (t) => {
   const { pool, schema } = await testDatabase(t);
-  const step = (name: string): string =>
-    thisRelease.steps.find((one) => one.name === name)!.sql(`"${schema}"`);
-  await pool.query(step("baseline"));
+  await installOldSchema({ pool, schema }, 1);
   const sourceOf = {
     "b[3]@17": "kafka:a,b",
     refunds: "rabbitmq:refunds",
@@ -74,7 +73,7 @@ test("the migration finds the source of stored messages by their origin", async 
                      '{"{}"}', null, null, $1, null)`,
       [[origin]],
     );
-  await pool.query(step("routes"));
+  await migrate(pool, { schema });
   const { rows } = await pool.query<[string, string]>({
     text: "select message_id, source from waiting",
     rowMode: "array",

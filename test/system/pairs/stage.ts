@@ -42,7 +42,7 @@ export async function openStage(
     ...forNode,
     entryPoints: [join(import.meta.dirname, "player.ts")],
     tsconfig: join(root, "tsconfig.json"),
-    plugins: [commandsOf(root)],
+    plugins: [...forNode.plugins, commandsOf(root)],
     outfile: bundle,
     logLevel: "error",
   });

@@ -1,10 +1,10 @@
 // `npm run planted -- --help`
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { Argument, Command, InvalidArgumentError } from "commander";
 import { bugs, type Bug } from "./bugs.ts";
-import { copyWorkingTree, root, withBug, writeInCopy } from "./plant.ts";
+import { copyWorkingTree, root, withBug } from "./plant.ts";
 import { runSimulation, type Ending } from "./run-simulation.ts";
 
 function minutesOf(text: string): number {
@@ -51,13 +51,13 @@ async function tryBug(bug: Bug, directory: string): Promise<{ isCaught: boolean;
     runSimulation({ directory, script, limitMs: minutes * 60_000, log: join(logs, `${log}.log`) });
   const original = readFileSync(join(directory, bug.file), "utf8");
   try {
-    writeInCopy(directory, bug.file, await withBug(bug, directory));
+    writeFileSync(join(directory, bug.file), await withBug(bug, directory));
   } catch (error) {
-    writeInCopy(directory, bug.file, original);
+    writeFileSync(join(directory, bug.file), original);
     return { isCaught: false, text: `does not build: ${(error as Error).message}` };
   }
   const ending = await run(["simulate:ci"], bug.name);
-  writeInCopy(directory, bug.file, original);
+  writeFileSync(join(directory, bug.file), original);
   if (ending.kind === "held") return { isCaught: false, text: "missed: every seed holds" };
   if (ending.kind !== "failed") return { isCaught: false, text: `not caught: ${describe(ending)}` };
   // A seed that fails anyway would catch every bug.

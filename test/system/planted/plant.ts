@@ -1,13 +1,5 @@
 import { execFileSync } from "node:child_process";
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { transform } from "esbuild";
 import type { Bug } from "./bugs.ts";
@@ -22,12 +14,6 @@ export async function withBug({ file, right, wrong }: Bug, directory: string): P
   const code = parts.join(wrong);
   if (file.endsWith(".ts")) await transform(code, { loader: "ts", sourcefile: file });
   return code;
-}
-
-/** Writes a file of the copy. The text of a SQL function reaches databases by the next step of the schema, so that is written too. */
-export function writeInCopy(copy: string, file: string, text: string): void {
-  writeFileSync(join(copy, file), text);
-  if (file.endsWith(".sql")) execFileSync("npm", ["run", "--silent", "schema"], { cwd: copy });
 }
 
 /** Copies the working tree, with changes that are not committed. The history and what is installed are only linked. */

@@ -56,7 +56,7 @@ export async function buildRelease(name: ReleaseName, directory: string): Promis
     define: { "import.meta.url": JSON.stringify(pathToFileURL(program).href) },
     banner: { js: '(function (require) { "use strict";' },
     footer: { js: "})" },
-    plugins: [tuningOf(root)],
+    plugins: [...forNode.plugins, tuningOf(root)],
     outfile: program,
   });
   let command: Promise<string> | undefined;

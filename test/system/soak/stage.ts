@@ -3,7 +3,10 @@ import { connect, nanos } from "@nats-io/transport-node";
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import { migrate } from "../../../src/index.ts";
-import { thisRelease, type Step } from "../../../src/store/schema/release.ts";
+import { driverFor } from "../../../src/store/drivers/detect.ts";
+import { migrateSchema } from "../../../src/store/schema/install.ts";
+import { thisRelease } from "../../../src/store/schema/release.ts";
+import { laterRelease } from "../../store/later-release.ts";
 import { startNats } from "../../support/services/nats.ts";
 import { startReplicas } from "../../support/replicas.ts";
 import { accounts, type Payment } from "./books.ts";
@@ -89,18 +92,13 @@ async function createTables(pool: pg.Pool): Promise<void> {
     insert into account (id) select generate_series(1, ${accounts})`);
 }
 
-/** Migrates as a later release does, with one more step. Meanwhile services of this release work, and start again. */
+/** Migrates as a later release does, with one more upgrade. Meanwhile services of this release work, and start again. */
 export async function upgrade(pool: pg.Pool, number: number): Promise<void> {
   const name = `soak_${number}`;
-  const column = (schema: string, table: string): string =>
-    `alter table ${schema}.${table} add column ${name} int;`;
-  const step: Step = {
-    name,
-    oldestRelease: thisRelease.version,
-    alters: ["message", "message_closed"],
-    sql: (schema) => `${column(schema, "message")} ${column(schema, "message_closed")}`,
-  };
-  const steps = thisRelease.steps.filter((known) => known.name !== name);
-  Object.assign(thisRelease, { steps: [...steps, step] });
-  await migrate(pool);
+  const installed = await pool.query<{ max: number }>("select max(version) from inbox.migration");
+  const statements = ["message", "message_closed"].map(
+    (table) => `alter table inbox.${table} add column if not exists ${name} int`,
+  );
+  const base = { ...thisRelease(), schemaVersion: installed.rows[0]!.max };
+  await migrateSchema(driverFor(pool), {}, laterRelease({ [name]: statements }, base));
 }

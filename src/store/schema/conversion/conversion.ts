@@ -1,9 +1,8 @@
-import { nameSchema } from "../../in-schema.ts";
 import { copyDecisions, copyRepairs } from "./copy-decisions.ts";
 import { copyEffects } from "./copy-effects.ts";
 import { copyIds, copyPositions, copyRetention, dropIdIndexes, indexIds } from "./copy-ids.ts";
 import { buildQueues, copyMessages } from "./copy-messages.ts";
-import { dropOld, keepSeen, lockOld, setAside } from "./set-aside.ts";
+import { dropOld, helpers, keepSeen, lockOld, setAside } from "./set-aside.ts";
 
 /** Some statements, and what to tell the person who waits for them. */
 export interface Stage {
@@ -11,28 +10,28 @@ export interface Stage {
   readonly sql: string;
 }
 
-/** What a migration runs around its usual steps, in the same transaction. */
+/** What a migration runs around its usual statements, in the same transaction. */
 export interface Conversion {
-  readonly beforeSteps: readonly Stage[];
-  readonly afterBaseline: readonly Stage[];
-  readonly afterSteps: readonly Stage[];
+  readonly beforeTables: readonly Stage[];
+  readonly afterTables: readonly Stage[];
+  readonly afterUpgrades: readonly Stage[];
 }
 
 const idParts = 10;
 
 /**
- * Converts the schema of commit 1416288, whose 13 steps the baseline does not continue. Its tables get the prefix `v13_`, their rows are
- * copied into the baseline, and later steps find them there as in any other database. `schema` is quoted.
+ * Converts the schema of commit 1416288, after whose 13 steps the versions began again. Its tables get the prefix `v13_`, and their rows
+ * are copied into new tables. Those count as version 1, so the upgrades find the rows as in any other database.
  */
-export function conversion(schema: string): Conversion {
+export function conversion(): Conversion {
   const stage = (doing: string, ...sql: string[]): Stage => ({
     doing,
-    sql: nameSchema(sql.join("\n"), schema),
+    sql: sql.join("\n").replace(/^\s*(--.*)?\n/gm, ""),
   });
   return {
-    beforeSteps: [stage("Locking the old tables", lockOld, setAside())],
-    afterBaseline: [
-      stage("Preparing the new tables", keepSeen, dropIdIndexes),
+    beforeTables: [stage("Locking the old tables", lockOld, setAside())],
+    afterTables: [
+      stage("Preparing the new tables", helpers, keepSeen, dropIdIndexes),
       ...Array.from({ length: idParts }, (_, part) =>
         stage(`Copying ids, part ${part + 1} of ${idParts}`, copyIds(part, idParts)),
       ),
@@ -42,6 +41,6 @@ export function conversion(schema: string): Conversion {
       stage("Copying effects", copyEffects(), buildQueues),
       stage("Copying decisions", copyDecisions),
     ],
-    afterSteps: [stage("Dropping the old tables", copyRepairs, dropOld)],
+    afterUpgrades: [stage("Dropping the old tables", copyRepairs, dropOld)],
   };
 }

@@ -39,7 +39,7 @@ update inbox.quarantine q set decision_id = chosen.decision
 insert into inbox.replay overriding system value select * from inbox.v13_replay;
 select setval('inbox.replay_id_seq', last_value, is_called) from inbox.v13_replay_id_seq;`;
 
-/** What repairs put in place. The baseline has no columns for it. */
+/** What repairs put in place. */
 export const copyRepairs = `
 update inbox.quarantine q set repaired_payload = r.payload, repaired_key_id = r.payload_key_id
   from inbox.v13_repair r where q.id = r.entry_id;

@@ -11,7 +11,7 @@ export const markedHeaders = (column: string): string =>
 export const copyEffects = (): string => `
 -- An effect waits or has an attempt, so its name is known.
 create table inbox.v13_effect_digest as
-select distinct on (e.digest) e.digest as former, inbox.digest_of('>' || e.destination, e.tenant, e.producer, e.effect_id) as digest
+select distinct on (e.digest) e.digest as former, inbox.v13_digest('>' || e.destination, e.tenant, e.producer, e.effect_id) as digest
   from (select digest, destination, tenant, producer, effect_id from inbox.v13_outbox
         union all select digest, destination, tenant, producer, effect_id from inbox.v13_outbox_attempt
         union all select digest, destination, tenant, producer, effect_id from inbox.v13_outbox_refusal) e;
@@ -43,7 +43,7 @@ insert into inbox.waiting
    producer, message_id, message_key, message_type, message_time, payload_key_id, fingerprint_mode, fingerprint, headers,
    payload, last_code, last_error)
 select o.position + s.positions, o.asked_at, o.due_at, o.expires_at, o.last_at, d.digest, '>' || o.destination, o.counted,
-       o.attempts - o.counted, inbox.slot_of(o.effect_key, d.digest),
+       o.attempts - o.counted, inbox.v13_slot(o.effect_key, d.digest),
        o.effect_key is not null and o.state in ('scheduled', 'behind', 'quarantined'),
        case when o.state = 'aside' then 'quarantined' else o.state end, o.tenant, o.producer, o.effect_id, o.effect_key,
        o.effect_type, o.effect_time, o.payload_key_id, '${convertedEffectMode}',
@@ -52,7 +52,7 @@ select o.position + s.positions, o.asked_at, o.due_at, o.expires_at, o.last_at, 
   from inbox.v13_outbox o join inbox.v13_effect_digest d on d.former = o.digest, inbox.v13_shift s
 union all
 select r.position + s.positions, r.asked_at, null, null, r.refused_at, d.digest, '>' || r.destination, r.attempts, 0,
-       inbox.slot_of(r.effect_key, d.digest), false, 'discarded', r.tenant, r.producer, r.effect_id, r.effect_key,
+       inbox.v13_slot(r.effect_key, d.digest), false, 'discarded', r.tenant, r.producer, r.effect_id, r.effect_key,
        r.effect_type, null, r.payload_key_id, '${convertedEffectMode}', null, ${markedHeaders("r.headers")}, r.payload,
        r.code, r.error
   from inbox.v13_outbox_refusal r join inbox.v13_effect_digest d on d.former = r.digest, inbox.v13_shift s

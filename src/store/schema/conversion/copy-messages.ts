@@ -9,7 +9,7 @@ insert into inbox.waiting
    message_id, message_key, message_type, message_time, payload_key_id, fingerprint_mode, fingerprint, headers, payload,
    last_code, last_error)
 select p.position, p.received_at, p.due_at, (select max(a.failed_at) from inbox.v13_attempt a where a.digest = p.digest),
-       p.digest, p.consumer, p.attempts, p.deferrals, inbox.slot_of(p.message_key, p.digest),
+       p.digest, p.consumer, p.attempts, p.deferrals, inbox.v13_slot(p.message_key, p.digest),
        p.state = 'behind' or k.consumer is not null, p.state, p.tenant, p.producer, p.message_id, p.message_key,
        p.message_type, p.message_time, p.payload_key_id, inbox.v13_mode(p.fingerprint_mode), substr(p.fingerprint, 1, 16),
        p.headers, p.payload, p.last_code, p.last_error
@@ -17,7 +17,7 @@ select p.position, p.received_at, p.due_at, (select max(a.failed_at) from inbox.
   left join inbox.v13_parked_key k on k.consumer = p.consumer and k.message_key = p.message_key
 union all
 select q.position, q.first_failed_at, null, q.last_failed_at, q.digest, q.consumer, q.attempts, 0,
-       coalesce(inbox.slot_of(q.message_key, q.digest), 0),
+       coalesce(inbox.v13_slot(q.message_key, q.digest), 0),
        q.status = 'open' and q.blocking and q.message_key is not null and q.tenant is not null,
        case when q.status = 'open' then 'quarantined' else 'discarded' end, q.tenant, q.producer, q.message_id, q.message_key,
        q.message_type, q.message_time, q.payload_key_id, inbox.v13_mode(q.fingerprint_mode), substr(q.fingerprint, 1, 16),

@@ -63,9 +63,24 @@ begin
               where indrelid = any (array[${tables.map((name) => `'inbox.${name}'`).join(", ")}]::regclass[]) loop
     execute format('alter index %s rename to %I', old.id::regclass, 'v13_index_' || old.id);
   end loop;
+  for old in select unnest('{${[...tables, ...sequences, ...identities, "ledger", "seen"].join()}}'::text[]) as name loop
+    execute format('alter table inbox.%I rename to %I', old.name, 'v13_' || old.name);
+  end loop;
 end
-$aside$;
-${[...tables, ...sequences, ...identities, "ledger", "seen"].map((name) => `alter table inbox.${name} rename to v13_${name};`).join("\n")}
+$aside$;`;
+
+/** What the copying needs. Today's functions are installed only afterwards. */
+export const helpers = `
+insert into inbox.migration (version, name, oldest_release) values (1, 'conversion', '0.12.0');
+
+create function inbox.v13_digest(queue text, tenant text, producer text, id text) returns uuid language sql stable parallel safe
+return substr(encode(sha256(convert_to(
+  octet_length(queue) || ':' || queue || octet_length(tenant) || ':' || tenant ||
+  octet_length(producer) || ':' || producer || octet_length(id) || ':' || id, 'utf8')), 'hex'), 1, 32)::uuid;
+
+create function inbox.v13_slot(message_key text, digest uuid) returns smallint language sql immutable parallel safe
+return (case when message_key is null then get_byte(uuid_send(digest), 0)
+             else hashtextextended(message_key collate "C", 0) end & 63)::smallint;
 
 -- The JSON mode was another hash, which is called j1 now.
 create function inbox.v13_mode(mode text) returns text language sql immutable
@@ -91,7 +106,6 @@ export const keepSeen = `
 do $seen$
 begin
   execute 'create or replace view inbox.v13_seen as ' || pg_get_viewdef('inbox.seen'::regclass);
-  execute format('comment on view inbox.v13_seen is %L', obj_description('inbox.seen'::regclass, 'pg_class'));
 end
 $seen$;
 drop view inbox.seen;
@@ -106,13 +120,11 @@ begin
   drop view inbox.v13_ledger;
   drop table ${list([...tables, "shift", "effect_digest"], "v13_")};
   drop sequence ${list(sequences, "v13_")};
-  drop function inbox.v13_mode, inbox.v13_subject;
+  drop function inbox.v13_digest, inbox.v13_slot, inbox.v13_mode, inbox.v13_subject;
 exception when dependent_objects_still_exist then
   get stacked diagnostics dependents = pg_exception_detail;
   raise object_not_in_prerequisite_state using message = format(
     'The old tables cannot be replaced: %s. Drop that, or build it on the view seen. Then migrate again. Nothing was changed.',
     replace(replace(dependents, 'v13_', ''), chr(10), '; '));
 end
-$drop$;
--- Release 0.1.0 knows neither the former ids of webhooks nor the former keys of effects, so it must not start.
-update inbox.migration set oldest_release = '0.2.0' where oldest_release = '0.1.0';`;
+$drop$;`;

@@ -153,7 +153,7 @@ begin
                w.expires_at is not null or (select true from inbox.attempt a where a.digest = w.digest limit 1) is not null
           from hand w
          where (select count(*) from hand) = seen.size
-           -- By waiting_line. A key that is held needs look_for.
+           -- By waiting_line. A key that is held needs look_past.
            and not exists (select from hand h
                             where h.message_key is not null
                               and (select o.position from inbox.waiting o

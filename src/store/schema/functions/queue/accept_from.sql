@@ -1,4 +1,4 @@
--- Does what accept does, and stores the source of each message.
+-- Stores messages with their sources, to be handled later. Returns the same as claim, without "parked".
 create or replace function inbox.accept_from(
   consumer_name text, version text, lock_timeout_ms int, digests uuid[], tenants text[], producers text[], ids text[],
   fingerprints bytea[], modes text[], keys text[], types text[], times text[], header_texts text[], payloads bytea[],

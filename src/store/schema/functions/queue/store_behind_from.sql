@@ -1,4 +1,5 @@
--- Does what store_behind does, and stores the source of each message.
+-- Stores messages behind their parked keys, which the caller has locked. claimed: this transaction has claimed them, and the
+-- claims become stored messages. Otherwise they are records of a log, which have no claims.
 create or replace function inbox.store_behind_from(
   consumer_name text, version text, claimed bool, digests uuid[], tenants text[], producers text[], ids text[],
   fingerprints bytea[], modes text[], keys text[], types text[], times text[], header_texts text[], payloads bytea[],

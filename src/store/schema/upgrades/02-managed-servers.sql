@@ -1,0 +1,1 @@
+alter table inbox.attempt replica identity full;

@@ -1,0 +1,1 @@
+alter table inbox.attempt add column if not exists source text collate "C";

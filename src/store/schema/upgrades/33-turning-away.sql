@@ -1,0 +1,1 @@
+alter table inbox.declared_route add column if not exists turns_away boolean;

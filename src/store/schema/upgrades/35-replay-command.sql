@@ -1,0 +1,1 @@
+alter table inbox.replay add column if not exists command text;

@@ -1,0 +1,1 @@
+alter table inbox.cancellation add column if not exists cancelled_by text;
