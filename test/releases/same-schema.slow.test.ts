@@ -114,14 +114,16 @@ for (const [way, upgrade] of Object.entries(ways)) {
     await database.pool.query(`
       create table invoice (total int); comment on table invoice is 'Ours.'; comment on column invoice.total is 'In cents.';
       create function cancel() returns int language sql return 1; comment on function cancel() is 'Cancels.';
-      create function settle(int) returns int language sql return 2; comment on function settle(int) is 'Settles.'`);
+      create function settle(int) returns int language sql return 2; comment on function settle(int) is 'Settles.';
+      comment on table message is '@omit'; comment on function claim is '@omit'`);
     await upgrade(database);
     const { rows } = await database.pool.query({
       rowMode: "array",
       text: `select obj_description('invoice'::regclass), col_description('invoice'::regclass, 1), cancel(), settle(0),
-                    obj_description('cancel()'::regprocedure), obj_description('settle(int)'::regprocedure), obj_description('waiting'::regclass)`,
+                    obj_description('cancel()'::regprocedure), obj_description('settle(int)'::regprocedure), obj_description('waiting'::regclass),
+                    obj_description('message'::regclass), obj_description('claim'::regproc)`,
     });
-    assert.deepEqual(rows, [["Ours.", "In cents.", 1, 2, "Cancels.", "Settles.", null]]);
+    assert.deepEqual(rows, [["Ours.", "In cents.", 1, 2, "Cancels.", "Settles.", null, "@omit", "@omit"]]);
   });
 
   test(`${way} replaces no function of an application in a new schema`, async (t) => {
