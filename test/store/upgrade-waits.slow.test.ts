@@ -6,6 +6,7 @@ import { migrate, migrateSchema, printMigrations } from "../../src/store/schema/
 import { thisRelease } from "../../src/store/schema/release.ts";
 import { thisVersion } from "../../src/store/schema/check-schema.ts";
 import { tablesAt } from "../../src/store/schema/lost-tables.ts";
+import { sqlStatements } from "../../src/util/sql-text/lexer.ts";
 import { laterRelease } from "./later-release.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { testDatabase } from "../support/postgres.ts";
@@ -69,6 +70,19 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
       code: "55P03",
       message: new RegExp(`^Table slot .*pid ${pid}\\b.*Nothing was changed.*inbox migrate`),
     });
+    assert.equal(await versionIn(pool), 46);
+  });
+
+  test("a client that goes on after an error records no version without its upgrades", async (t) => {
+    const { pool, begin, script, tool } = await outdated(t);
+    const report = await begin("select from slot");
+    const starts = sqlStatements(script).map(([first]) => first!.at);
+    for (const [n, start] of starts.entries())
+      await tool
+        .query(`savepoint s; ${script.slice(start, starts[n + 1])}`)
+        .catch(() => tool.query("rollback to s"));
+    await tool.query("commit");
+    await report.client.query("commit");
     assert.equal(await versionIn(pool), 46);
   });
 

@@ -3,14 +3,16 @@
 import { tablesByVersion } from "./lost-tables.ts";
 import type { Release, Upgrade } from "./release.ts";
 
-/** Returns a `do` block, in which `installed` is the version of the schema. Citus would run a query that joins it on a worker. */
-export const withVersion = (body: string, declarations = ""): string => `do $migration$
-declare
+/** Returns one statement that runs these lines of PL/pgSQL. */
+export const block = (...lines: readonly string[]): string =>
+  `do $migration$\nbegin\n${lines.join("\n")}\nend\n$migration$`;
+
+/** Returns PL/pgSQL in which `installed` is the version of the schema. Citus would run a query that joins it on a worker. */
+export const withVersion = (body: string, declarations = ""): string => `declare
   installed constant integer := (select coalesce(max(version), 0) from inbox.migration);${declarations}
 begin
 ${body}
-end
-$migration$`;
+end;`;
 
 /** Quotes a statement. Knex takes each question mark for a parameter, so the result has none. */
 const quoted = (sql: string): string => `$step$${sql.split("?").join("$step$ || chr(63) || $step$")}$step$`;
@@ -23,7 +25,9 @@ const onlyIf = (condition: string, statements: readonly string[]): string =>
 
 /** The table that a statement creates, alters, indexes or fills. */
 const tableOf = (statement: string): string | undefined =>
-  /^(?:(?:create|alter) table|create (?:unique )?index .*? on|insert into) inbox\.(\w+)/.exec(statement)?.[1];
+  /^(?:(?:create|alter) table|create (?:unique )?index .*?\son|insert into)\s+inbox\.(\w+)/s.exec(
+    statement,
+  )?.[1];
 
 /**
  * Returns the statements that create the missing tables of a schema at the version `to`, as they are today. Those that create a table stand
@@ -39,9 +43,13 @@ export function missingTables({ baseline }: Release, to: number): readonly strin
   }));
   const isTable = (statement: string): boolean => statement.startsWith("create table ");
   const [migration, ...others] = baseline
-    .filter((statement) => isTable(statement) && added.some(({ statements }) => statements.includes(statement)))
+    .filter(
+      (statement) => isTable(statement) && added.some(({ statements }) => statements.includes(statement)),
+    )
     .map((statement) => statement.replace("table", "table if not exists"));
-  const lacking = added.map(({ version, tables }) => `case when installed < ${version} then '{${tables.join()}}'::text[] end`);
+  const lacking = added.map(
+    ({ version, tables }) => `case when installed < ${version} then '{${tables.join()}}'::text[] end`,
+  );
   const refuseTaken = withVersion(
     `foreach name in array '{}'::text[] || ${lacking.join(" || ")} loop
   if name <> 'migration' and to_regclass('inbox.' || name) is not null then
@@ -54,39 +62,41 @@ end loop;`,
     const rest = statements.filter((statement) => !isTable(statement));
     return rest.length === 0 ? [] : [onlyIf(`installed < ${version}`, rest)];
   });
-  return [migration!, refuseTaken, ...others, withVersion(completions.join("\n"))];
+  return [migration!, block(refuseTaken), ...others, block(withVersion(completions.join("\n")))];
 }
 
 /** The tables that an upgrade alters or indexes. They are locked before it begins. */
 export const alteredBy = ({ statements }: Upgrade): readonly string[] => [
-  ...new Set(statements.flatMap((statement) => (statement.startsWith("insert") ? [] : (tableOf(statement) ?? [])))),
+  ...new Set(
+    statements.flatMap((statement) => (statement.startsWith("insert") ? [] : (tableOf(statement) ?? []))),
+  ),
 ];
 
-/** Returns the statement that runs those of these upgrades that the database lacks. A new database needs none. */
+/** Returns PL/pgSQL that runs those of these upgrades that the database lacks. A new database needs none. */
 export const missingUpgrades = (upgrades: readonly Upgrade[]): string =>
   withVersion(
-    [
-      "if installed = 0 then return; end if;",
-      ...upgrades.map(({ version, statements }) => onlyIf(`installed < ${version}`, statements)),
-    ].join("\n"),
+    upgrades
+      .map(({ version, statements }) => onlyIf(`installed between 1 and ${version - 1}`, statements))
+      .join("\n"),
   );
 
 /**
- * Returns the statement that installs the functions if the version rises, so that an older release never undoes a newer one. In a new schema,
+ * Returns PL/pgSQL that installs the functions if the version rises, so that an older release never undoes a newer one. In a new schema,
  * it replaces none, because that would be the application's.
  */
 export const newFunctions = ({ functions, schemaVersion }: Release): string =>
   withVersion(
-    `if installed >= ${schemaVersion} then return; end if;
+    `if installed < ${schemaVersion} then
 foreach definition in array array[
 ${functions.map(quoted).join(",\n")}
 ] loop
   execute case when installed = 0 then regexp_replace(definition, ' or replace', '') else definition end;
-end loop;`,
+end loop;
+end if;`,
     "\n  definition text;",
   );
 
-/** Returns the statement that records each version up to `to`. The script of 0.12.0 takes a missing row for a missing step. */
+/** Returns PL/pgSQL that records each version up to `to`. The script of 0.12.0 takes a missing row for a missing step. */
 export const noteVersions = ({ version, previous }: Release, to: number): string =>
   withVersion(`for reached in installed + 1 .. ${to} loop
   insert into inbox.migration (version, name, oldest_release) values (reached, '${version}', '${previous.version}');

@@ -1,4 +1,4 @@
-import { alteredBy, withVersion } from "./changes.ts";
+import { alteredBy, block, withVersion } from "./changes.ts";
 import type { Upgrade } from "./release.ts";
 import { schemaFlag } from "./schema-name.ts";
 import { limitLockWaits } from "./timeouts.ts";
@@ -11,7 +11,9 @@ import { limitLockWaits } from "./timeouts.ts";
  * releases its locks if it fails. `statement_timeout` also ends a wait on a worker of Citus, but has no effect if it is set inside `do`.
  */
 export function lockAltered(name: string, upgrades: readonly Upgrade[]): readonly string[] {
-  const altered = upgrades.flatMap((upgrade) => alteredBy(upgrade).map((table) => `(${upgrade.version}, '${table}')`));
+  const altered = upgrades.flatMap((upgrade) =>
+    alteredBy(upgrade).map((table) => `(${upgrade.version}, '${table}')`),
+  );
   const lock = withVersion(
     `if installed = 0 then return; end if;
 foreach busy in array tables loop execute format('lock table %s in share update exclusive mode', busy); end loop;
@@ -41,5 +43,5 @@ raise lock_not_available using message = format(
   busy regclass;
   deadline timestamptz;`,
   );
-  return ["set local statement_timeout = '10s'", lock, "set local statement_timeout = 0"];
+  return ["set local statement_timeout = '10s'", block(lock), "set local statement_timeout = 0"];
 }

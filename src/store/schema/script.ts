@@ -1,6 +1,6 @@
 import { aFlag, anything, aText, checkOptions } from "../../util/options/option-rules.ts";
 import { nameSchema } from "../in-schema.ts";
-import { execute, missingTables, missingUpgrades, newFunctions, noteVersions } from "./changes.ts";
+import { block, execute, missingTables, missingUpgrades, newFunctions, noteVersions } from "./changes.ts";
 import { keepPlacement } from "./citus.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
 import { needsConversion } from "./conversion/needs-conversion.ts";
@@ -36,17 +36,28 @@ export function migrationScript(options: ScriptOptions = {}, release: Release = 
       "Wait for other migrations, and note what is there",
       block(`perform ${noteSettings};\nperform ${timeoutsOff};`),
       waitForOthers(name),
-      refuseLoss(name),
+      block(refuseLoss(name)),
       `create schema if not exists ${schema}`,
       noteRights(schema),
       keepPlacement,
-      convertIf(needsConversion(`'${name}'`), beforeTables),
+      block(convertIf(needsConversion(`'${name}'`), beforeTables)),
     ),
     part("Tables, then their indexes, sequences and views", ...missingTables(release, release.schemaVersion)),
-    part("Only for a database of commit 1416288", convertIf(isConverting, afterTables)),
-    part("Only for a database of an earlier release", ...lockAltered(name, release.upgrades), missingUpgrades(release.upgrades), convertIf(isConverting, afterUpgrades)),
-    part("Functions", newFunctions(release)),
-    part("The version and the privileges", noteVersions(release, release.schemaVersion), carryRights(schema)),
+    part("Lock the tables that the missing upgrades alter", ...lockAltered(name, release.upgrades)),
+    // One statement, so that a client that goes on after an error records no version without its changes.
+    part(
+      "Upgrades, functions and the version",
+      block(
+        "-- Only for a database of an earlier release",
+        convertIf(isConverting, afterTables),
+        missingUpgrades(release.upgrades),
+        convertIf(isConverting, afterUpgrades),
+        "\n-- Functions",
+        newFunctions(release),
+        noteVersions(release, release.schemaVersion),
+      ),
+    ),
+    part("Privileges", carryRights(schema)),
     role === undefined ? "" : grantRights(schema, role),
     `${block(`perform ${restoreSettings};`)};\n`,
   ].join("");
@@ -81,9 +92,8 @@ end;`,
   );
 }
 
-const block = (statements: string): string => `do $migration$\nbegin\n${statements}\nend\n$migration$`;
-
-const onlyIf = (condition: string, statements: string): string => block(`if ${condition} then\n${statements}\nend if;`);
+const onlyIf = (condition: string, statements: string): string =>
+  `if ${condition} then\n${statements}\nend if;`;
 
 const convertIf = (condition: string, stages: readonly Stage[]): string =>
   onlyIf(condition, stages.map(({ doing, sql }) => `raise notice '${doing}.';\n${execute(sql)}`).join("\n"));
