@@ -36,7 +36,7 @@ export function neededVersion(release: Release, recorded: Hashes): number {
   const changed = Object.keys(recorded.upgrades).find((name) => upgrades[name] !== recorded.upgrades[name]);
   if (changed !== undefined)
     throw new Error(
-      `Databases may have the upgrade ${changed} already. Leave it as it was, and add upgrades/${next}-NAME.sql.`,
+      `Databases may have the upgrade ${changed} already. Leave it as it was, and add upgrades/${next}-NAME.sql. If you have not committed it, first restore the files that this command has written.`,
     );
   const added = Object.keys(upgrades).filter((name) => !(name in recorded.upgrades));
   if (added.length > 1 || added.some((name) => !name.startsWith(`${next}-`)))

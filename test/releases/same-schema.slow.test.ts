@@ -6,9 +6,11 @@ import { copiedDatabase } from "../support/copied-database.ts";
 import { testDatabase, testPool, type TestDatabase } from "../support/postgres.ts";
 import { importReleased } from "./build-release.ts";
 import { catalogOf, rowsOf } from "./catalog.ts";
-import { installerOf0120, installOldSchema } from "./old-schema.ts";
+import { installOldSchema } from "./old-schema.ts";
 import { lastRelease, releases } from "./releases.ts";
 import { dumpScript } from "./restore-dump.ts";
+
+const previous = (await importReleased(lastRelease, ["src/index.ts"])) as { migrate: typeof migrate };
 
 const ways = {
   migrate: ({ pool, schema }: TestDatabase) => migrate(pool, { schema }),
@@ -33,7 +35,7 @@ for (const { commit } of releases)
     }
     const [expected, stepByStep] = [await newCatalog(t), await restored()];
     const since = new Date();
-    await (await installerOf0120()).migrate(stepByStep.pool);
+    await previous.migrate(stepByStep.pool);
     for (const [way, upgrade] of Object.entries(ways)) {
       const database = await restored();
       await upgrade(database);
@@ -49,9 +51,10 @@ test("a migration that an earlier release has left at any version is finished", 
     await t.test(`version ${version}`, async (t) => {
       const database = await testDatabase(t);
       await installOldSchema(database, version);
-      const { rows } = await database.pool.query("select tablename from pg_tables where schemaname = $1", [
-        database.schema,
-      ]);
+      const { rows } = await database.pool.query<{ tablename: string }>(
+        "select tablename from pg_tables where schemaname = $1",
+        [database.schema],
+      );
       assert.deepEqual(rows.map(({ tablename }) => tablename).sort(), tablesAt(version).toSorted());
       await Object.values(ways)[version % 2]!(database);
       assert.deepEqual(await catalogOf(database), expected);
@@ -65,7 +68,7 @@ for (const [way, upgrade] of Object.entries(ways)) {
     await installOldSchema(old, 51);
     const privileges = async ({ pool, schema }: TestDatabase) =>
       (
-        await pool.query(
+        await pool.query<object>(
           "select relname, relacl from pg_class where relnamespace = $1::regnamespace and relacl is not null order by 1",
           [schema],
         )
@@ -145,13 +148,15 @@ test("each function that the previous release calls keeps its arguments and its 
   const { pool, schema } = await testDatabase(t);
   const sql = `select proname as name, pg_get_function_arguments(oid) as takes, pg_get_function_result(oid) as gives
                  from pg_proc where pronamespace = $1::regnamespace order by 1`;
-  await (await importReleased(lastRelease, ["src/index.ts"])).migrate(pool, { schema });
-  const before = (await pool.query(sql, [schema])).rows;
+  await previous.migrate(pool, { schema });
+  const before = (await pool.query<{ name: string }>(sql, [schema])).rows;
   await migrate(pool, { schema });
-  const after = (await pool.query(sql, [schema])).rows;
+  const after = (await pool.query<{ name: string }>(sql, [schema])).rows;
   assert.deepEqual(
     after.filter(({ name }) => before.some((old) => old.name === name)),
-    before.map((old) => (unused.includes(old.name) ? { ...old, takes: "", gives: "void" } : old)),
+    before.map((old) =>
+      unused.includes(old.name) ? { ...old, takes: "cid, cid, cid", gives: "void" } : old,
+    ),
     "Give the new form another name, and let the old function call it.",
   );
   assert.equal(new Set(after.map(({ name }) => name)).size, after.length);

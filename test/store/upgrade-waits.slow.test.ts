@@ -73,17 +73,30 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
     assert.equal(await versionIn(pool), 46);
   });
 
-  test("a client that goes on after an error records no version without its upgrades", async (t) => {
-    const { pool, begin, script, tool } = await outdated(t);
+  test("a client that goes on after an error commits nothing", async (t) => {
+    const { pool, schema, begin, script, tool } = await outdated(t);
     const report = await begin("select from slot");
     const starts = sqlStatements(script).map(([first]) => first!.at);
     for (const [n, start] of starts.entries())
       await tool
         .query(`savepoint s; ${script.slice(start, starts[n + 1])}`)
         .catch(() => tool.query("rollback to s"));
-    await tool.query("commit");
+    await assert.rejects(tool.query("commit"), /without an error/);
     await report.client.query("commit");
-    assert.equal(await versionIn(pool), 46);
+    const { from, to } = await migrate(pool, { schema });
+    assert.deepEqual([from, to], [46, thisVersion.schemaVersion]);
+  });
+
+  test("outside a transaction, the script's first statement fails", async (t) => {
+    const { pool, script } = await outdated(t, 0);
+    await assert.rejects(pool.query(script.slice(0, sqlStatements(script)[1]![0]!.at)), /in one transaction/);
+  });
+
+  test("the script can run twice in one transaction, also after a failed try in a savepoint", async (t) => {
+    const { pool, script, tool } = await outdated(t);
+    await assert.rejects(tool.query(`savepoint s; create table stretch (); ${script}`), { code: "42P07" });
+    await tool.query(`rollback to s; ${script}; ${script}; commit`);
+    assert.equal(await versionIn(pool), thisVersion.schemaVersion);
   });
 
   test("the script gives up as soon if a page waits for an earlier migration in its transaction", async (t) => {
@@ -116,7 +129,7 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
     test(`the script leaves the session's timeouts as it found them, from version ${version}`, async (t) => {
       const { script, tool } = await outdated(t, version);
       const timeouts = async () =>
-        (await tool.query("select name, setting from pg_settings where name like '%timeout'")).rows;
+        (await tool.query<object>("select name, setting from pg_settings where name like '%timeout'")).rows;
       await tool.query(
         "set lock_timeout = '7s'; set local statement_timeout = '5min'; set local idle_in_transaction_session_timeout = '1h'",
       );

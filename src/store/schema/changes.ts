@@ -3,16 +3,14 @@
 import { tablesByVersion } from "./lost-tables.ts";
 import type { Release, Upgrade } from "./release.ts";
 
-/** Returns one statement that runs these lines of PL/pgSQL. */
-export const block = (...lines: readonly string[]): string =>
-  `do $migration$\nbegin\n${lines.join("\n")}\nend\n$migration$`;
-
-/** Returns PL/pgSQL in which `installed` is the version of the schema. Citus would run a query that joins it on a worker. */
-export const withVersion = (body: string, declarations = ""): string => `declare
+/** Returns a `do` block, in which `installed` is the version of the schema. Citus would run a query that joins it on a worker. */
+export const withVersion = (body: string, declarations = ""): string => `do $migration$
+declare
   installed constant integer := (select coalesce(max(version), 0) from inbox.migration);${declarations}
 begin
 ${body}
-end;`;
+end
+$migration$`;
 
 /** Quotes a statement. Knex takes each question mark for a parameter, so the result has none. */
 const quoted = (sql: string): string => `$step$${sql.split("?").join("$step$ || chr(63) || $step$")}$step$`;
@@ -25,9 +23,7 @@ const onlyIf = (condition: string, statements: readonly string[]): string =>
 
 /** The table that a statement creates, alters, indexes or fills. */
 const tableOf = (statement: string): string | undefined =>
-  /^(?:(?:create|alter) table|create (?:unique )?index .*?\son|insert into)\s+inbox\.(\w+)/s.exec(
-    statement,
-  )?.[1];
+  /^(?:(?:create|alter) table|create (?:unique )?index|insert into)\s.*?\binbox\.(\w+)/s.exec(statement)?.[1];
 
 /**
  * Returns the statements that create the missing tables of a schema at the version `to`, as they are today. Those that create a table stand
@@ -62,7 +58,7 @@ end loop;`,
     const rest = statements.filter((statement) => !isTable(statement));
     return rest.length === 0 ? [] : [onlyIf(`installed < ${version}`, rest)];
   });
-  return [migration!, block(refuseTaken), ...others, block(withVersion(completions.join("\n")))];
+  return [migration!, refuseTaken, ...others, withVersion(completions.join("\n"))];
 }
 
 /** The tables that an upgrade alters or indexes. They are locked before it begins. */
@@ -72,31 +68,31 @@ export const alteredBy = ({ statements }: Upgrade): readonly string[] => [
   ),
 ];
 
-/** Returns PL/pgSQL that runs those of these upgrades that the database lacks. A new database needs none. */
+/** Returns the statement that runs those of these upgrades that the database lacks. A new database needs none. */
 export const missingUpgrades = (upgrades: readonly Upgrade[]): string =>
   withVersion(
-    upgrades
-      .map(({ version, statements }) => onlyIf(`installed between 1 and ${version - 1}`, statements))
-      .join("\n"),
+    [
+      "if installed = 0 then return; end if;",
+      ...upgrades.map(({ version, statements }) => onlyIf(`installed < ${version}`, statements)),
+    ].join("\n"),
   );
 
 /**
- * Returns PL/pgSQL that installs the functions if the version rises, so that an older release never undoes a newer one. In a new schema,
+ * Returns the statement that installs the functions if the version rises, so that an older release never undoes a newer one. In a new schema,
  * it replaces none, because that would be the application's.
  */
 export const newFunctions = ({ functions, schemaVersion }: Release): string =>
   withVersion(
-    `if installed < ${schemaVersion} then
+    `if installed >= ${schemaVersion} then return; end if;
 foreach definition in array array[
 ${functions.map(quoted).join(",\n")}
 ] loop
   execute case when installed = 0 then regexp_replace(definition, ' or replace', '') else definition end;
-end loop;
-end if;`,
+end loop;`,
     "\n  definition text;",
   );
 
-/** Returns PL/pgSQL that records each version up to `to`. The script of 0.12.0 takes a missing row for a missing step. */
+/** Returns the statement that records each version up to `to`. The script of 0.12.0 takes a missing row for a missing step. */
 export const noteVersions = ({ version, previous }: Release, to: number): string =>
   withVersion(`for reached in installed + 1 .. ${to} loop
   insert into inbox.migration (version, name, oldest_release) values (reached, '${version}', '${previous.version}');

@@ -4,7 +4,7 @@ import { driverFor } from "../drivers/detect.ts";
 import type { Driver, DriverConnection } from "../drivers/driver.ts";
 import { lookAt, readInstalled, refuseTooOld, useAdvice, type Place } from "./check-schema.ts";
 import { nameSchema } from "../in-schema.ts";
-import { alteredBy, block, missingTables, missingUpgrades, newFunctions, noteVersions } from "./changes.ts";
+import { alteredBy, missingTables, missingUpgrades, newFunctions, noteVersions } from "./changes.ts";
 import { keepPlacement } from "./citus.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
 import { lossAmong, tablesAt } from "./lost-tables.ts";
@@ -175,10 +175,10 @@ async function raiseVersion(
     [...new Set(upgrades.flatMap(alteredBy))].map((table) => `${schema}.${table}`),
     given.lockMs,
   );
-  if (upgrades.length > 0) await run(block(missingUpgrades(upgrades)));
+  if (upgrades.length > 0) await run(missingUpgrades(upgrades));
   await convert(run, converting?.afterUpgrades, given);
-  if (!isPart) await run(block(newFunctions(release)));
-  await run(block(noteVersions(release, to)));
+  if (!isPart) await run(newFunctions(release));
+  await run(noteVersions(release, to));
   if (isNew) return { to, applied: ["baseline"] };
   await run(carryRights(schema));
   const names = upgrades.map(({ name }) => name);

@@ -6,7 +6,9 @@ export type SqlFiles = Readonly<Record<string, string>>;
 
 /** Reads all `.sql` files below a folder, in the order of their paths. Leaves out empty lines, and lines with only a comment. */
 export function readSqlIn(folder: string): SqlFiles {
-  const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) => path.endsWith(".sql"));
+  const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) =>
+    path.endsWith(".sql"),
+  );
   const codeOf = (path: string): string =>
     readFileSync(join(folder, path), "utf8")
       .split(/\r?\n/)

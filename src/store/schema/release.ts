@@ -47,7 +47,9 @@ const matching = (files: SqlFiles, pattern: RegExp): readonly (readonly [string,
   });
 
 const statementsOf = (text: string): readonly string[] =>
-  sqlStatements(text).map((tokens) => text.slice(tokens[0]!.at, tokens.at(-1)!.at + tokens.at(-1)!.text.length));
+  sqlStatements(text).map((tokens) =>
+    text.slice(tokens[0]!.at, tokens.at(-1)!.at + tokens.at(-1)!.text.length),
+  );
 
 function calledFirst(texts: ReadonlyMap<string, string>): readonly string[] {
   const seen = new Set<string>();

@@ -1,4 +1,4 @@
-import { alteredBy, block, withVersion } from "./changes.ts";
+import { alteredBy, withVersion } from "./changes.ts";
 import type { Upgrade } from "./release.ts";
 import { schemaFlag } from "./schema-name.ts";
 import { limitLockWaits } from "./timeouts.ts";
@@ -43,5 +43,5 @@ raise lock_not_available using message = format(
   busy regclass;
   deadline timestamptz;`,
   );
-  return ["set local statement_timeout = '10s'", block(lock), "set local statement_timeout = 0"];
+  return ["set local statement_timeout = '10s'", lock, "set local statement_timeout = 0"];
 }

@@ -1,6 +1,7 @@
 import { aFlag, anything, aText, checkOptions } from "../../util/options/option-rules.ts";
 import { nameSchema } from "../in-schema.ts";
-import { block, execute, missingTables, missingUpgrades, newFunctions, noteVersions } from "./changes.ts";
+import { allowCommit, counted, refuseCommit } from "./all-or-nothing.ts";
+import { execute, missingTables, missingUpgrades, newFunctions, noteVersions } from "./changes.ts";
 import { keepPlacement } from "./citus.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
 import { needsConversion } from "./conversion/needs-conversion.ts";
@@ -26,40 +27,40 @@ export function migrationScript(options: ScriptOptions = {}, release: Release = 
   checkOptions("printMigrations: ", options, { schema: anything, role: aText, transaction: aFlag });
   const { schema: name = "inbox", role, transaction = true } = options;
   const schema = quoteSchema(name);
+  let blocks = 0;
+  const written = (statement: string): string => {
+    if (!statement.startsWith("do ")) return `${nameSchema(statement, schema)};\n`;
+    blocks++;
+    return `${nameSchema(counted(statement), schema)};\n`;
+  };
   const part = (title: string, ...statements: readonly string[]): string =>
-    `\n-- ${title}\n${statements.map((statement) => `${nameSchema(statement, schema)};\n`).join("")}`;
+    `\n-- ${title}\n${statements.map(written).join("")}`;
   const { beforeTables, afterTables, afterUpgrades } = conversion();
   const isConverting = "to_regclass('inbox.v13_migration') is not null";
   const script = [
     `-- transactional-inbox ${release.version}, schema version ${release.schemaVersion}. The script skips what the database has.\n`,
+    `${block(`perform ${noteSettings};\nperform ${timeoutsOff};\n${refuseCommit}`)};\n`,
     part(
       "Wait for other migrations, and note what is there",
-      block(`perform ${noteSettings};\nperform ${timeoutsOff};`),
       waitForOthers(name),
-      block(refuseLoss(name)),
+      refuseLoss(name),
       `create schema if not exists ${schema}`,
       noteRights(schema),
       keepPlacement,
-      block(convertIf(needsConversion(`'${name}'`), beforeTables)),
+      convertIf(needsConversion(`'${name}'`), beforeTables),
     ),
     part("Tables, then their indexes, sequences and views", ...missingTables(release, release.schemaVersion)),
-    part("Lock the tables that the missing upgrades alter", ...lockAltered(name, release.upgrades)),
-    // One statement, so that a client that goes on after an error records no version without its changes.
+    part("Only for a database of commit 1416288", convertIf(isConverting, afterTables)),
     part(
-      "Upgrades, functions and the version",
-      block(
-        "-- Only for a database of an earlier release",
-        convertIf(isConverting, afterTables),
-        missingUpgrades(release.upgrades),
-        convertIf(isConverting, afterUpgrades),
-        "\n-- Functions",
-        newFunctions(release),
-        noteVersions(release, release.schemaVersion),
-      ),
+      "Only for a database of an earlier release",
+      ...lockAltered(name, release.upgrades),
+      missingUpgrades(release.upgrades),
+      convertIf(isConverting, afterUpgrades),
     ),
-    part("Privileges", carryRights(schema)),
+    part("Functions", newFunctions(release)),
+    part("The version and the privileges", noteVersions(release, release.schemaVersion), carryRights(schema)),
     role === undefined ? "" : grantRights(schema, role),
-    `${block(`perform ${restoreSettings};`)};\n`,
+    `${block(`perform ${restoreSettings};\n${allowCommit(blocks)}`)};\n`,
   ].join("");
   return transaction ? `begin isolation level read committed;\n${script}commit;\n` : script;
 }
@@ -92,8 +93,10 @@ end;`,
   );
 }
 
+const block = (statements: string): string => `do $migration$\nbegin\n${statements}\nend\n$migration$`;
+
 const onlyIf = (condition: string, statements: string): string =>
-  `if ${condition} then\n${statements}\nend if;`;
+  block(`if ${condition} then\n${statements}\nend if;`);
 
 const convertIf = (condition: string, stages: readonly Stage[]): string =>
   onlyIf(condition, stages.map(({ doing, sql }) => `raise notice '${doing}.';\n${execute(sql)}`).join("\n"));

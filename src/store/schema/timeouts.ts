@@ -1,4 +1,5 @@
-const timeouts = "'statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout', 'transaction_timeout'";
+const timeouts =
+  "'statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout', 'transaction_timeout'";
 
 /** A process may have to wait for another one's migration for longer than its role may wait for anything else. It follows `select` or `perform`. */
 export const timeoutsOff = `set_config(name, '0', true) from pg_settings where name in (${timeouts})`;
