@@ -50,7 +50,7 @@ export default tseslint.config(
   },
   {
     // These call the code of earlier releases, which is built from history and has no types here.
-    files: ["test/releases/build-release.ts", "test/releases/1416288/*.ts"],
+    files: ["test/releases/build-release.ts", "test/releases/old-schema.ts", "test/releases/1416288/*.ts"],
     rules: Object.fromEntries(
       [
         "explicit-any",

@@ -1,10 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import {
-  errorToLog,
-  errorToStore,
-  withoutSecrets,
-} from "../../src/message/error-text.ts";
+import { errorToLog, errorToStore, withoutSecrets } from "../../src/message/error-text.ts";
 import { withoutCredentials } from "../../src/util/url-credentials.ts";
 import { errorShape } from "../../src/store/error-shape.ts";
 

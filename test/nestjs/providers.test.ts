@@ -66,7 +66,7 @@ test("a wrapped handler calls the providers of its own application", async (t) =
     routes: {
       plain: { handler: wrapped(book) },
       typed: { handler: wrapped(byType({ paid: book }, { others: "ignore" })) },
-      many: { handler: { handleBatch: (all, context) => all.map((one) => book(one, context as never)) } },
+      many: { handler: { handleBatch: (all, context) => all.map((one) => book(one, context)) } },
     },
   });
   const [a, b] = [await compiled(t, consumer, books("a: ")), await compiled(t, consumer, books("b: "))];

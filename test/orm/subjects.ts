@@ -239,7 +239,7 @@ const subjects = {
     });
     return {
       orm,
-      transaction: (work) => orm.em.fork().transactional((em) => work(em as EntityManager)),
+      transaction: (work) => orm.em.fork().transactional((em) => work(em)),
       async add(em, id) {
         const row = await em.findOneOrFail(MikroAccount, { id }, { lockMode: LockMode.PESSIMISTIC_WRITE });
         row.balance++; // sent when the handler has ended

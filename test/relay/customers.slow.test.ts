@@ -72,7 +72,7 @@ async function service(t: TestContext, respond: Respond, options: Partial<Webhoo
   const admin = createAdmin({ store });
   async function send(tenant: string, id: string, more: Partial<EffectInput> = {}): Promise<void> {
     const effect = { ...more, ...webhooks, tenant, id, json: { id } };
-    await inTransaction(place.pool, (tx) => consumer.outbox.send(tx, effect as never));
+    await inTransaction(place.pool, (tx) => consumer.outbox.send(tx, effect));
   }
   const explain = async (tenant: string, id: string) =>
     (await admin.explain({ ...webhooks, tenant, id }))[0]!;

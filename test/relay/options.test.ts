@@ -29,8 +29,7 @@ test("a misspelt option of a relay, a destination, a webhook or a service throws
     domain: () => webhook({ as4: { domian: "shop.example" } }),
     drainMs: () => start(define({}), { drain: 1 }),
     everyMs: () => define({}).runDue({ timeLimitMs: 1_000, every: 1 } as never),
-    producer: () =>
-      commit((tx) => define({ outbox: { produser: "shop" } }).outbox.send(tx, effect("a") as never)),
+    producer: () => commit((tx) => define({ outbox: { produser: "shop" } }).outbox.send(tx, effect("a"))),
     tenant: () => commit((tx) => define({}).outbox.cancel(tx, { ...effect("a"), tennant: "t" } as never)),
   };
   for (const [name, call] of Object.entries(misspelt))

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type * as today from "../../src/index.ts";
 import { migrate, postgres } from "../../src/index.ts";
 import { ping } from "../../src/store/ping.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -8,9 +9,10 @@ import { testDatabase } from "../support/postgres.ts";
 import { importReleased } from "./build-release.ts";
 import { catalogOf } from "./catalog.ts";
 import { installOldSchema } from "./old-schema.ts";
-import { lastRelease, rollingReleases } from "./releases.ts";
+import { lastRelease, rollingReleases, type Released } from "./releases.ts";
 
-const previous = await importReleased(lastRelease, ["src/index.ts"]);
+const release = async (commit: Released) => (await importReleased(commit, ["src/index.ts"])) as typeof today;
+const previous = await release(lastRelease);
 
 for (const state of ["new", "upgraded"]) {
   async function database(t: Parameters<typeof testDatabase>[0]) {
@@ -64,7 +66,7 @@ test("the release before the previous one gets schema-newer", async (t) => {
   const { pool, schema } = database;
   await installOldSchema(database, schemaVersion);
   await migrate(pool, { schema });
-  const older = await importReleased(commit, ["src/index.ts"]);
+  const older = await release(commit);
   const consumer = older.defineConsumer({
     name: "shop",
     pool,

@@ -73,8 +73,9 @@ test("429 from a service uses no attempt, unless attempts are stated or it is th
   const { inbox, inboxWith } = await testInbox(t);
   let ids = 0;
   let thrown: unknown;
-  const throwing: MessageHandler = ({ id }) =>
-    id.startsWith("good") ? undefined : Promise.reject(thrown);
+  const throwing: MessageHandler = async ({ id }) => {
+    if (!id.startsWith("good")) throw thrown;
+  };
   const attemptsAfter = async (error: unknown, one = inbox) => {
     thrown = error;
     await one.process(message(`good ${++ids}`), throwing);

@@ -73,8 +73,7 @@ test("stored messages reach only their own route's handler, and a name without a
       name: "view",
       routes: {
         payments: {
-          handler: (one, context) =>
-            isMended ? books("payment")(one, context as never) : quarantine("broken"),
+          handler: (one, context) => (isMended ? books("payment")(one, context) : quarantine("broken")),
         },
         refunds: { handler: books("refund") },
       },

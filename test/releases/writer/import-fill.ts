@@ -25,7 +25,13 @@ export async function importFill(commit: Released): Promise<typeof fill> {
   const folder = realpathSync(releasedPackage(commit));
   const outfile = join(folder, "fill-database.mjs");
   const entryPoints = [join(import.meta.dirname, "fill-database.ts")];
-  await build({ ...forNode, entryPoints, outfile, plugins: [...forNode.plugins, sourceFrom(folder)], logLevel: "silent" });
+  await build({
+    ...forNode,
+    entryPoints,
+    outfile,
+    plugins: [...forNode.plugins, sourceFrom(folder)],
+    logLevel: "silent",
+  });
   // An encrypted error stores its file and line, where no search of the dump would find this machine's path.
   Error.prepareStackTrace = (error, frames) =>
     [error, ...frames].map(String).join("\n    at ").replaceAll(folder, "/shop");
