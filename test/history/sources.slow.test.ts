@@ -6,6 +6,7 @@ import { replay } from "../../src/replay.ts";
 import { testStream } from "../brokers/nats/support.ts";
 import { books, quietly } from "../consumer/support.ts";
 import { importReleased } from "../releases/build-release.ts";
+import { lastRelease } from "../releases/releases.ts";
 import { eachKind, entry, feed, sharingIds, type SenderName, type Sent } from "../senders/events.ts";
 import { senderRoutes, type current } from "../senders/routes.ts";
 import { cases } from "../senders/support.ts";
@@ -82,8 +83,8 @@ test("each sender's ignored events are applied once, also those that share an id
   assert.deepEqual([rebuilt, await codes()], [events, []]);
 });
 
-test("a rollback to 0.6.0 leaves a gap that a rebuild refuses, also beside a route with the same producer", async (t) => {
-  const release = (await importReleased("2f2d290d", ["src/index.ts", "src/senders.ts"])) as typeof current;
+test("a rollback to the last release and a route without history leaves a gap that a rebuild refuses, also beside a route with the same producer", async (t) => {
+  const release = (await importReleased(lastRelease, ["src/index.ts", "src/senders.ts"])) as typeof current;
   const { open, options, closing, pool } = await releases(t);
   const handler = (): void => undefined;
   const routes = { orders: { ...route, handler }, others: { handler } };

@@ -4,8 +4,6 @@ import { createAdmin, defineConsumer, type MessageHandler } from "../../src/inde
 import { again, sent, type Answer } from "../../src/relay/answer.ts";
 import type { Destination } from "../../src/relay/destination.ts";
 import type { Effect } from "../../src/relay/effect.ts";
-import { hint } from "../../src/store/queue/hints.ts";
-import { destinationQueue } from "../../src/store/queue/queue-name.ts";
 import { queueStatus } from "../../src/store/queue/queue-status.ts";
 import { tryDestinationNow } from "../../src/store/workers/report.ts";
 import { message, recordEffect, testInbox } from "../inbox/support.ts";
@@ -119,15 +117,11 @@ test("a running relay obeys the pause that another relay was asked for", async (
   const there = answering(({ id }) => (calls.push(id), anHour));
   const relays = [await startRelay(t, place, { there }), await startRelay(t, place, { there })];
   await request(place, ["first"]);
-  await until(
-    async () => (await place.pool.query("select from breaker where name = 'asked'")).rowCount === 1,
-  );
-  await until(async () => {
-    // An idle relay reads the pause when it next looks for work.
-    await hint(place.store, destinationQueue("there"));
-    return relays.every((relay) => relay.health()["there"]?.state === "paused");
-  });
-  await request(place, ["second"]);
+  // A relay goes by what it has read for a second, and an idle one reads again only when it finds work.
+  const sql = "select from breaker where name = 'asked' and saved_at < now() - interval '2 seconds'";
+  await until(async () => (await place.pool.query(sql)).rowCount === 1);
+  await request(place, ids("later", 20));
+  await until(() => relays.every((relay) => relay.health()["there"]?.state === "paused"));
   await Promise.all(relays.map((relay) => relay.stop()));
   assert.deepEqual(calls, ["first"]);
 });

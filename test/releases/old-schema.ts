@@ -21,3 +21,12 @@ export async function installOldSchema(
     { ...thisRelease, steps: thisRelease.steps.slice(0, version) },
   );
 }
+
+/** Replaces the schema `inbox` with an empty one of an earlier release, so that this release can store something. */
+export async function reinstall(
+  pool: TestDatabase["pool"],
+  release: { migrate(pool: unknown): Promise<unknown> },
+): Promise<void> {
+  await pool.query("drop schema inbox cascade");
+  await release.migrate(pool);
+}

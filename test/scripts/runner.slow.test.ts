@@ -80,7 +80,7 @@ test("a passing run ends in spite of an open timer, and gives property tests the
     seeded: `
       import * as fc from "fast-check";
       setInterval(() => {}, 1000);
-      test("seeded", () => { if (fc.check(fc.property(fc.nat(), () => true)).seed !== 42) fail(); });`,
+      test("seeded", () => { if (fc.readConfigureGlobal().seed !== 42) fail(); });`,
   });
   assert.equal(code, 0, output);
   assert.match(output, /1 passed, 0 failed, 0 skipped.*TEST_SEED=42/);

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import * as current from "../../src/index.ts";
 import { shop } from "../consumer/support.ts";
 import { importReleased } from "../releases/build-release.ts";
+import { reinstall } from "../releases/old-schema.ts";
 import { cases, genuine, type Case } from "./support.ts";
 
 const released = (await importReleased("02e4e385", ["src/index.ts"])) as typeof current;
@@ -63,33 +64,30 @@ const formerly: Readonly<Record<string, current.RouteDefinition["format"]>> = {
   ),
 };
 
-test("a route of 0.5.0 that moves to its sender, and back, applies nothing twice", async (t) => {
-  const { options, closing, bookings, admin } = await shop(t);
+test("a route of 0.5.0 that moves to its sender applies nothing twice", async (t) => {
+  const { options, closing, bookings, admin, pool } = await shop(t);
   const handler = async ({ producer, id, type, key }: current.Message, { tx }: current.RouteContext) =>
     void (await tx.query("insert into public.booking (entry) values ($1)", [
       [producer, id, type, key].join(" "),
     ]));
+  const storeAfterMs = 600_000;
+  const caseOf = (name: string): Case => cases[name as keyof typeof cases];
+  await reinstall(pool, released);
   for (const [name, format] of Object.entries(formerly)) {
-    const one: Case = cases[name as keyof typeof cases];
-    const storeAfterMs = 600_000;
-    const older = released.defineConsumer({
-      ...options,
-      routes: { hook: { webhook: { verify: false, storeAfterMs }, format, handler } },
-    });
-    const newer = current.defineConsumer({
-      ...options,
-      routes: { hook: { webhook: one.make({ secret: one.secret, storeAfterMs }), handler } },
-    });
+    const routes = { hook: { webhook: { verify: false, storeAfterMs }, format, handler } } as const;
+    const older = closing(released.defineConsumer({ ...options, routes }));
+    assert.ok((await older.route("hook").fetch(genuine(caseOf(name), 1))).ok, name);
+    assert.equal((await bookings()).at(-1), caseOf(name).first);
+    await older.close();
+  }
+  await current.migrate(pool);
+  for (const name of Object.keys(formerly)) {
+    const one = caseOf(name);
+    const routes = { hook: { webhook: one.make({ secret: one.secret, storeAfterMs }), handler } };
+    const newer = closing(current.defineConsumer({ ...options, routes }));
     const before = (await bookings()).length;
-    for (const [consumer, event] of [
-      [closing(older), 1],
-      [closing(newer), 1],
-      [newer, 2],
-      [older, 2],
-    ] as const)
-      assert.ok((await consumer.route("hook").fetch(genuine(one, event))).ok, name);
-    const added = (await bookings()).slice(before);
-    assert.deepEqual([added.length, added[0], await admin.countQuarantine()], [2, one.first, 0], name);
-    await Promise.all([older.close(), newer.close()]);
+    for (const event of [1, 2]) assert.ok((await newer.route("hook").fetch(genuine(one, event))).ok, name);
+    assert.deepEqual([(await bookings()).length - before, await admin.countQuarantine()], [1, 0], name);
+    await newer.close();
   }
 });

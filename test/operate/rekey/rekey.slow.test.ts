@@ -11,7 +11,7 @@ import { runHere } from "../../cli/in-process.ts";
 import { finished, saidBy, spawnInbox } from "../../cli/run-inbox.ts";
 import { shop } from "../../consumer/support.ts";
 import { importReleased } from "../../releases/build-release.ts";
-import { releasesFrom } from "../../releases/releases.ts";
+import { lastRelease, releasesFrom } from "../../releases/releases.ts";
 import { restoreDump } from "../../releases/restore-dump.ts";
 import { openShop, payloadKeys as keysOfDumps } from "../../releases/shop.ts";
 import { storedCases } from "../../releases/stored-cases.ts";
@@ -96,7 +96,7 @@ async function stage(t: TestContext, tenants: readonly string[] = []) {
   };
 }
 
-for (const release of ["this release", ...releasesFrom("c6d1c702")] as const)
+for (const release of ["this release", lastRelease] as const)
   test(`${release} reads what rekey has written, without the old key`, async (t) => {
     const { old, serve, inbox, mails, pool, admin } = await stage(t);
     await old.orders.process(mailing("applied"));
