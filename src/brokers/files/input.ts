@@ -27,8 +27,8 @@ export async function openFile(path: string): Promise<Input> {
   let handle: FileHandle;
   let realPath: string;
   try {
-    handle = await open(path, "r");
     realPath = await realpath(path);
+    handle = await open(path, "r");
   } catch (error) {
     throw cannotRead(path, error);
   }

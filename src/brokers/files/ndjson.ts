@@ -84,22 +84,28 @@ export function ndjson(options: NdjsonOptions): NdjsonSource {
     tenant,
     async start(intake) {
       const input = typeof from === "string" ? await openFile(from) : streamInput(from);
-      // Only a file can be continued.
-      const store = input.path === undefined ? undefined : checkpoints;
-      const key = `ndjson:${input.path}`;
-      refuseForeign(input, await input.read(0, 65_536));
-      const marks = new FileMarks(input, readingMark(toFormat(identity), tenant));
-      const resume = await resumeFrom(input, await store?.load(key), marks);
-      if (resume.notice !== undefined) onNotice(resume.notice);
-      session = new NdjsonSession({
-        input,
-        reader,
-        intake,
-        resume,
-        maxLineBytes,
-        limits: tuned(options, usualLimits),
-        saving: store && { store, key, marks, onFailure: onNotice },
-      });
+      try {
+        // Only a file can be continued.
+        const store = input.path === undefined ? undefined : checkpoints;
+        const key = `ndjson:${input.path}`;
+        refuseForeign(input, await input.read(0, 65_536));
+        const marks = new FileMarks(input, readingMark(toFormat(identity), tenant));
+        const resume = await resumeFrom(input, await store?.load(key), marks);
+        if (resume.notice !== undefined) onNotice(resume.notice);
+        session = new NdjsonSession({
+          input,
+          reader,
+          intake,
+          resume,
+          maxLineBytes,
+          limits: tuned(options, usualLimits),
+          saving: store && { store, key, marks, onFailure: onNotice },
+        });
+      } catch (error) {
+        // Node.js ends the process when it collects a file that is still open.
+        await input.close();
+        throw error;
+      }
       session.start();
     },
     settle: async (settlements) => session?.settle(settlements),

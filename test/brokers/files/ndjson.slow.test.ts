@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { appendFileSync, mkdirSync, truncateSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readdirSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import test from "node:test";
@@ -13,6 +13,12 @@ import { ack, ids, memoryStore, ownDirectory, plain, received, work } from "./ha
 
 const line = (id: number | string): string => `{"id":"${id}"}\n`;
 const lines = (count: number): string => Array.from({ length: count }, (_, i) => line(i)).join("");
+
+const isOpen = (path: string): boolean =>
+  readdirSync("/dev/fd").some((fd) => {
+    const [open, file] = [statSync(`/dev/fd/${fd}`, { throwIfNoEntry: false }), statSync(path)];
+    return open?.ino === file.ino && open.dev === file.dev;
+  });
 
 test("a file without a byte, and one of blank lines, end at once", async (t) => {
   const directory = ownDirectory(t);
@@ -37,6 +43,7 @@ test("a missing file, a directory, and formats that are no lines of UTF-8 fail a
     const path = join(directory, name);
     if (content !== undefined) writeFileSync(path, content);
     await assert.rejects(work(t, { from: path }), { code: "source-failed", message });
+    if (content !== undefined) assert.ok(!isOpen(path), `${name} is still open`);
   }
   mkdirSync(join(directory, "folder"));
   await assert.rejects(work(t, { from: join(directory, "folder") }), {
