@@ -45,7 +45,9 @@ test("the source of docs/sources/kafka.md with kafkajs applies a record, and wri
   await at.publish([{ id: "e1", value }]);
   const env = { KAFKA_BROKER: at.brokers[0]!, TOPIC: at.topic };
   const example = kafkajs.replace('groupId: "accounting"', `groupId: ${JSON.stringify(at.groupId)}`);
-  const { stdout, stderr } = await runProgram(t, database, "kafka", stoppedAfter(1, example), env);
+  // kafkajs itself sets a timer with a negative delay.
+  const quiet = { ...env, NODE_OPTIONS: "--disable-warning=TimeoutNegativeWarning" };
+  const { stdout, stderr } = await runProgram(t, database, "kafka", stoppedAfter(1, example), quiet);
   // kafkajs writes its log to the same place.
   assert.equal(stdout.trim().split("\n").at(-1), "applied");
   assert.equal(stderr, "");

@@ -201,7 +201,7 @@ test("what commits late at an early place is found though the lane was looked at
     const client = await session();
     const body = `'{NULL}', '{NULL}', '{"{}"}', array[null::bytea], '{NULL}', '{NULL}'`;
     await client.query(
-      `select ${schema}.accept($1, '1', 0, array[$2::uuid], '{""}', '{shop}', array[$3], array[''::bytea], '{b}', '{a}', ${body}, '{null}')`,
+      `select ${schema}.accept_from($1, '1', 0, array[$2::uuid], '{""}', '{shop}', array[$3], array[''::bytea], '{b}', '{a}', ${body}, null, '{null}')`,
       [name.consumer, stored(id).digest, id],
     );
     return client;
