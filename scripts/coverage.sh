@@ -13,7 +13,7 @@ count=0
 for run in "${@:-}"; do
   read -ra words <<<"$run"
   npx -y c8@10.1.3 --all --src src --include 'src/**/*.ts' --merge-async \
-    --reporter json --reports-dir $out/raw node --import tsx scripts/test.ts "${words[@]}" || code=1
+    --reporter json --reports-dir $out/raw node scripts/test.ts "${words[@]}" || code=1
   mv $out/raw/coverage-final.json "$out/runs/$((++count)).json"
   rm -rf $out/raw
 done

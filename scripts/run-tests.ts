@@ -23,7 +23,9 @@ export interface GroupResult {
 /** Runs a group of test files in one process, and prints what failed when it has ended. */
 export async function runTests(files: readonly string[], program: string): Promise<GroupResult> {
   const startedAt = performance.now();
-  const events = (await run({ files: [program], timeout: timeoutMs }).toArray()) as TestEvent[];
+  // A test process also gets the flags of this one, so start this one without a TypeScript loader.
+  const execArgv = ["--enable-source-maps"];
+  const events = (await run({ files: [program], timeout: timeoutMs, execArgv }).toArray()) as TestEvent[];
   const { problems, ...counts } = judge(events, program);
   const failures = counts.failures || problems.length;
   const total = (performance.now() - startedAt) / 1_000;

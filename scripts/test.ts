@@ -23,8 +23,6 @@ async function main(argv: readonly string[]): Promise<number> {
     console.error(`No test file matches ${argv.join(" ")}.`);
     return 1;
   }
-  // Test processes start with the flags of this one, and do not need its TypeScript loader.
-  process.execArgv.splice(0, Infinity, "--enable-source-maps");
   const server = process.env["DATABASE_URL"]
     ? undefined
     : await startTestServer({ max_connections: 800, deadlock_timeout: "200ms" }, "trust");

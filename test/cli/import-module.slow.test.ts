@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test, type TestContext } from "node:test";
@@ -10,9 +9,6 @@ import { loadConsumer } from "../../src/cli/loader/load-consumer.ts";
 import { loadHandler } from "../../src/cli/loader/load-handler.ts";
 import { isOfThisCopy } from "../../src/consumer/define-consumer.ts";
 import { onTestEnd } from "../support/cleanup.ts";
-
-// The test runner's own loader would take the place of the commands' loader.
-delete createRequire(import.meta.url).extensions[".ts"];
 
 type Files = Readonly<Record<string, string | object>>;
 

@@ -37,12 +37,8 @@ async function runRunner(
     ...variables,
   };
   return await new Promise((done) => {
-    execFile(
-      process.execPath,
-      ["--import", "tsx", "scripts/test.ts", ...paths],
-      { cwd: root, env },
-      (error, stdout, stderr) =>
-        done({ code: error === null ? 0 : error.code, output: stdout + stderr, directory }),
+    execFile(process.execPath, ["scripts/test.ts", ...paths], { cwd: root, env }, (error, stdout, stderr) =>
+      done({ code: error === null ? 0 : error.code, output: stdout + stderr, directory }),
     );
   });
 }
