@@ -93,8 +93,10 @@ export function httpClient({ connections, hasManyHosts, tls }: HttpClientOptions
           if (request.reusedSocket) reached = true;
           else socket.once(protocol === "https:" ? "secureConnect" : "connect", () => (reached = true));
         });
-        request.on("error", fail);
+        let isAnswered = false;
+        request.on("error", (error) => isAnswered || fail(error));
         request.on("response", (response) => {
+          isAnswered = true;
           const { statusCode: status = 0, headers: received } = response;
           const answer = (text: string): void => resolve({ status, headers: received, body: text });
           const giveUp = (): void => {
