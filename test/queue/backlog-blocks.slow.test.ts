@@ -52,12 +52,16 @@ async function blocksBehind(t: TestContext, kind: Kind, backlog: number): Promis
         .rowCount;
     });
     await add("other", 1);
-    // The first calls also read the catalog.
-    for (let calls = 0; calls < 8; calls++) await client.query(topUp());
-    const explained = await client.query<Explained>(`explain (analyze, buffers, format json) ${topUp()}`);
-    const { Plan: plan } = explained.rows[0]!["QUERY PLAN"][0]!;
-    assert.equal(plan["Actual Rows"], 1);
-    return plan["Shared Hit Blocks"]! + plan["Shared Read Blocks"]!;
+    // The first calls also read the catalog. So does a later one, if the DDL of other tests has emptied the session's caches.
+    const blocks: number[] = [];
+    for (let calls = 0; calls < 12; calls++) {
+      const explained = await client.query<Explained>(`explain (analyze, buffers, format json) ${topUp()}`);
+      const { Plan: plan } = explained.rows[0]!["QUERY PLAN"][0]!;
+      assert.equal(plan["Actual Rows"], 1);
+      blocks.push(plan["Shared Hit Blocks"]! + plan["Shared Read Blocks"]!);
+    }
+    // After five calls, PostgreSQL may change to a generic plan.
+    return Math.min(...blocks.slice(8));
   } finally {
     client.release();
   }
