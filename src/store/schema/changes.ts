@@ -48,7 +48,7 @@ export function missingTables({ baseline }: Release, to: number): readonly strin
   );
   const refuseTaken = withVersion(
     `foreach name in array '{}'::text[] || ${lacking.join(" || ")} loop
-  if name <> 'migration' and to_regclass('inbox.' || name) is not null then
+  if name <> 'migration' and (to_regclass('inbox.' || name) is not null or to_regtype('inbox.' || name) is not null) then
     raise duplicate_table using message = 'relation inbox.' || name || ' already exists', hint = 'The inbox needs this name. Give it a schema of its own.';
   end if;
 end loop;`,
