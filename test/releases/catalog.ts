@@ -35,8 +35,8 @@ export async function catalogOf(
   return rows.map(({ line }) => unrotated(line.replaceAll(schema, "inbox"))).sort();
 }
 
-/** Lists the rows of all tables but `migration`. A time after `since` is one of the migration itself, and shows as `now`. */
-export async function rowsOf({ pool, schema }: Schema, since: Date): Promise<string[]> {
+/** Lists the rows of all tables but `migration`. A time between `since` and `until` is one of the migration itself, and shows as `now`. */
+export async function rowsOf({ pool, schema }: Schema, since: Date, until: Date = since): Promise<string[]> {
   const tables = await pool.query<{ name: string }>(
     "select tablename as name from pg_tables where schemaname = $1 and tablename <> 'migration'",
     [schema],
@@ -47,7 +47,7 @@ export async function rowsOf({ pool, schema }: Schema, since: Date): Promise<str
   const sequences = `select concat_ws(' ', sequencename, last_value) from pg_sequences where schemaname = '${schema}'`;
   const { rows } = await pool.query<{ line: string }>([...queries, sequences].join(" union all "));
   const isOwn = (time: string): boolean =>
-    Date.parse(time) >= since.getTime() && Date.parse(time) <= Date.now();
+    Date.parse(time) >= since.getTime() && Date.parse(time) <= until.getTime();
   return rows
     .map(({ line }) =>
       line.replace(/\d{4}-\d\d-\d\dT[\d:.]+[+-]\d\d:\d\d/g, (time) => (isOwn(time) ? "now" : time)),

@@ -41,7 +41,8 @@ for (const { commit } of releases)
       await upgrade(database);
       await upgrade(database);
       assert.deepEqual(await catalogOf(database, shopTables), expected, way);
-      assert.deepEqual(await rowsOf(database, since), await rowsOf(stepByStep, since), way);
+      const until = new Date();
+      assert.deepEqual(await rowsOf(database, since, until), await rowsOf(stepByStep, since, until), way);
     }
   });
 
