@@ -19,7 +19,7 @@ npx --no-install publint run "$tarball" --strict
 # Every way in which a supported TypeScript finds types: node10, node16 and nodenext, and bundler.
 npx --no-install attw "$tarball" --no-emoji --format ascii --exclude-entrypoints package.json
 # The build leaves out unused declarations. With skipLibCheck, one that is missing would silently become any.
-npx --no-install tsc --noEmit --strict --module node16 --target es2023 --lib es2023,esnext.disposable --types node dist/*.d.ts
+npx --no-install tsc --ignoreConfig --noEmit --strict --module node16 --target es2023 --lib es2023,esnext.disposable --types node dist/*.d.ts
 
 # Links must work where the package is installed. No source map may name a file that is not there.
 tar -xzf "$tarball" -C "$work"
