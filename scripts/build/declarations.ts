@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 import { entryPoints } from "../entry-points.ts";
 import { usedDeclarations } from "./used-declarations.ts";
 
@@ -24,9 +24,12 @@ export function declarationFiles(root: string): Map<string, string> {
   const files = new Map([...used].map(([file, text]) => [`cjs/types/${file}.d.ts`, text]));
   for (const [file, text] of used) {
     if (!isTwice(file)) continue;
-    const copy = file.includes("/")
-      ? text.replaceAll('"../', '"../../cjs/types/')
-      : text.replace(/"\.\/(?!nestjs\/)/g, '"../cjs/types/');
+    const copy = text.replace(/(?<=")\.\.?\/[^"]+(?=")/g, (specifier) => {
+      const target = posix.join(posix.dirname(file), specifier);
+      return isTwice(target)
+        ? specifier
+        : posix.relative(posix.dirname(`types/${file}`), `cjs/types/${target}`);
+    });
     files.set(`types/${file}.d.ts`, copy);
   }
   for (const [name, source] of Object.entries(entryPoints)) {
@@ -38,4 +41,4 @@ export function declarationFiles(root: string): Map<string, string> {
 }
 
 /** NestJS 12 has only ES modules. With `module: node16`, CommonJS declarations may not import it. */
-const isTwice = (file: string): boolean => /^nestjs(\/[^/]+)?$/.test(file);
+const isTwice = (file: string): boolean => file === "nestjs" || file.startsWith("integrations/nestjs/");
