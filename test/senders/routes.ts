@@ -12,7 +12,7 @@ interface Opening {
   /** Default: today's code. */
   readonly release?: typeof current;
   /** Runs before the message is booked. */
-  readonly before?: (message: index.Message) => unknown;
+  readonly before?: ((message: index.Message) => unknown) | undefined;
   readonly options?: Partial<Pick<index.ConsumerDefinition, "name" | "pool" | "payloadKeys">>;
   readonly storeAfterMs?: number;
   readonly protect?: index.Protection;
