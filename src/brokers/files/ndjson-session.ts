@@ -82,8 +82,11 @@ export class NdjsonSession {
   }
 
   async #saveAndClose(): Promise<void> {
-    await this.#keeper?.finish();
-    await this.#parts.input.close();
+    try {
+      await this.#keeper?.finish();
+    } finally {
+      await this.#parts.input.close();
+    }
   }
 
   async #readAll(): Promise<void> {
