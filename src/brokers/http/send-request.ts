@@ -11,7 +11,7 @@ export interface OutgoingRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array | null;
   readonly signal: AbortSignal;
-  /** When to stop waiting for the body of a response, by `performance.now()`. */
+  /** When to stop waiting for the body of a response, by `performance.now()`. With `Infinity`, a body that breaks off is an error. */
   readonly bodyUntil: number;
   /** Whether to refuse private addresses. */
   readonly publicOnly: boolean;
@@ -93,20 +93,22 @@ export function httpClient({ connections, hasManyHosts, tls }: HttpClientOptions
           if (request.reusedSocket) reached = true;
           else socket.once(protocol === "https:" ? "secureConnect" : "connect", () => (reached = true));
         });
-        let isAnswered = false;
-        request.on("error", (error) => isAnswered || fail(error));
+        const needsBody = bodyUntil === Infinity;
+        let statusCounts = false;
+        request.on("error", (error) => statusCounts || fail(error));
         request.on("response", (response) => {
-          isAnswered = true;
+          statusCounts = !needsBody;
           const { statusCode: status = 0, headers: received } = response;
           const answer = (text: string): void => resolve({ status, headers: received, body: text });
           const giveUp = (): void => {
             answer("");
             response.destroy();
           };
-          const timer =
-            bodyUntil < Infinity ? setTimeout(giveUp, Math.max(0, bodyUntil - performance.now())) : undefined;
-          void readBeginning(response)
-            .then(answer)
+          const timer = needsBody
+            ? undefined
+            : setTimeout(giveUp, Math.max(0, bodyUntil - performance.now()));
+          void readBeginning(response, needsBody)
+            .then(answer, fail)
             .finally(() => clearTimeout(timer));
         });
         request.end(body ?? undefined);
@@ -121,7 +123,7 @@ export function httpClient({ connections, hasManyHosts, tls }: HttpClientOptions
   };
 }
 
-async function readBeginning(response: IncomingMessage): Promise<string> {
+async function readBeginning(response: IncomingMessage, needsBody: boolean): Promise<string> {
   const parts: Buffer[] = [];
   let size = 0;
   try {
@@ -131,8 +133,9 @@ async function readBeginning(response: IncomingMessage): Promise<string> {
       // This closes the connection, which is cheaper than reading a long body.
       if (size > keptBytes) break;
     }
-  } catch {
-    // The status counts, even if the body breaks off.
+  } catch (error) {
+    // Otherwise the status counts, even if the body breaks off.
+    if (needsBody) throw error;
   }
   return Buffer.concat(parts).subarray(0, keptBytes).toString("utf8");
 }

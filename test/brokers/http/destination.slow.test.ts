@@ -248,6 +248,18 @@ test("nothing that listens is certain, what breaks off after the request is not"
   assert.deepEqual([kindOf(plain), plain.fault, plain.ambiguous], ["again", "destination", false]);
 });
 
+test("a judge never gets a body that broke off, and the outcome is unclear", async (t) => {
+  for (const end of ["resetAndDestroy", "end"] as const) {
+    const { url } = await testServer(t, (response) => {
+      response.writeHead(200, { "content-length": "12" });
+      response.write('{"ok":f', () => response.socket?.[end]());
+    });
+    const judge = t.mock.fn(() => undefined);
+    const answer = (await client(t, { url, judge })()) as Again;
+    assert.deepEqual([kindOf(answer), answer.ambiguous, judge.mock.callCount()], ["again", true, 0], end);
+  }
+});
+
 test("a server that takes the request and resets the connection gets it twice under one key, and it is unclear once", async (t) => {
   const place = await testOutbox(t);
   const { url, seen } = await testServer(t, (response, _seen, n) => {
