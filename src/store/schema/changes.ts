@@ -1,6 +1,6 @@
 // The statements that bring a schema from any version to a later one. Both `migrate` and the printed script consist of them, so each
 // finds out by itself whether the database needs it. They name tables as in the default schema.
-import { tablesByVersion } from "./lost-tables.ts";
+import { tablesAt, tablesByVersion } from "./lost-tables.ts";
 import type { Release, Upgrade } from "./release.ts";
 
 /** Returns a `do` block, in which `installed` is the version of the schema. Citus would run a query that joins it on a worker. */
@@ -39,9 +39,7 @@ export function missingTables({ baseline }: Release, to: number): readonly strin
   }));
   const isTable = (statement: string): boolean => statement.startsWith("create table ");
   const [migration, ...others] = baseline
-    .filter(
-      (statement) => isTable(statement) && added.some(({ statements }) => statements.includes(statement)),
-    )
+    .filter((statement) => isTable(statement) && tablesAt(to).includes(tableOf(statement)!))
     .map((statement) => statement.replace("table", "table if not exists"));
   const lacking = added.map(
     ({ version, tables }) => `case when installed < ${version} then '{${tables.join()}}'::text[] end`,
