@@ -94,10 +94,12 @@ export function httpClient({ connections, hasManyHosts, tls }: HttpClientOptions
           else socket.once(protocol === "https:" ? "secureConnect" : "connect", () => (reached = true));
         });
         const needsBody = bodyUntil === Infinity;
-        let statusCounts = false;
-        request.on("error", (error) => statusCounts || fail(error));
+        let begun: IncomingMessage | undefined;
+        request.on("error", (error) => {
+          if (begun === undefined || (needsBody && !begun.complete)) fail(error);
+        });
         request.on("response", (response) => {
-          statusCounts = !needsBody;
+          begun = response;
           const { statusCode: status = 0, headers: received } = response;
           const answer = (text: string): void => resolve({ status, headers: received, body: text });
           const giveUp = (): void => {

@@ -260,6 +260,15 @@ test("a judge never gets a body that broke off, and the outcome is unclear", asy
   }
 });
 
+test("a judge gets a whole response, even if stray bytes follow it", async (t) => {
+  const { url } = await testServer(t, (response) => {
+    response.socket?.end("HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok\r\njunk");
+  });
+  const bodies: string[] = [];
+  const answer = await client(t, { url, judge: ({ body }) => void bodies.push(body) })();
+  assert.deepEqual([isSent(answer), bodies], [true, ["ok"]]);
+});
+
 test("a server that takes the request and resets the connection gets it twice under one key, and it is unclear once", async (t) => {
   const place = await testOutbox(t);
   const { url, seen } = await testServer(t, (response, _seen, n) => {
