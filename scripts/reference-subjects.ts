@@ -27,7 +27,7 @@ export const subjects: readonly Subject[] = [
     title: "Handlers and messages",
     about: "what a handler gets, `byType`, and the outcome of `process`",
     names:
-      /^(?:Message|Route(?:Context|Outbox)|Handler(?:Context|Outbox|Tx)?|Tx|Statement|QueryResult|Processed|JsonMessageInput)$/,
+      /^(?:Message|Route(?:Context|Outbox)|Handler(?:Context|Outbox|Tx)?|Tx|Statement|QueryResult|Processed|SafeResult|JsonMessageInput)$/,
     folders: /^inbox\/(?:handlers|calls)|^message$/,
   },
   {

@@ -20,8 +20,8 @@ const retryable = {
   "store-unavailable": "The inbox could not connect to its database.",
   busy: "Another process is handling the same message, or a handler still has its key.",
   "transaction-conflict": "The transaction met too many deadlocks or serialization failures.",
-  "handler-failed":
-    "The handler threw an error. Its changes were rolled back. The code is stored with the attempt, and process returns the handler's own error.",
+  "deliver-again": "A call has neither applied nor stored a message. Do not acknowledge it. See the cause.",
+  "handler-failed": "The handler threw an error, and was rolled back. The code is stored with the attempt.",
   "handler-timeout": "The handler took longer than handlerTimeoutMs. Its changes were rolled back.",
   "handler-deferred": "The handler returned retryIn(…).",
   "webhook-failing":

@@ -46,6 +46,8 @@ export function answerOfError(error: unknown): Answer {
   if (isPermanent(thrown)) return refused(thrown);
   for (const link of causes(thrown)) {
     const code = codeOf(link);
+    // The cause of a route's failed call says nothing about the requests that the destination has made before.
+    if (code === "deliver-again") break;
     if (neverArrived.has(code)) return again(thrown, { fault: "destination" });
     const name = link instanceof Error ? link.name : "";
     if (unclear.has(code) || name === "AbortError" || name === "TimeoutError")

@@ -1,5 +1,6 @@
 import { causes, codeOf, InboxError, isPermanent, readable } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
+import { DeliverAgainError } from "../../message/outcome.ts";
 import { isRateLimited } from "../../queue/rate-limited.ts";
 import { isOutOfDate } from "../../store/drivers/pending.ts";
 import { isOutage } from "../../store/outage.ts";
@@ -72,6 +73,9 @@ export function kindOfError(
   if (own !== undefined) return own;
   for (const link of causes(error)) {
     if (isPermanent(link)) return "permanent";
+    // A handler has passed a message on. Its own message uses an attempt only if that one has, so not during a pause or an outage.
+    if (link instanceof DeliverAgainError)
+      return link.results.some((one) => one.settle !== "ack" && one.attempts) ? "failure" : "environment";
     const code = codeOf(link);
     if (link instanceof InboxError) {
       if (code === "busy") return "conflict";

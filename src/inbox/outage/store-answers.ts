@@ -1,4 +1,4 @@
-import { causes, InboxError } from "../../errors.ts";
+import { causes, hasCode, InboxError } from "../../errors.ts";
 import { ping } from "../../store/ping.ts";
 import type { Store } from "../../store/store.ts";
 import { isStoreAway } from "../failure/classify-error.ts";
@@ -10,7 +10,9 @@ import type { LaneContext } from "../lane-context.ts";
  */
 export async function isOwnStoreAway(context: LaneContext, error: unknown): Promise<boolean> {
   if (!isStoreAway(error)) return false;
-  for (const link of causes(error)) if (link instanceof InboxError) return true;
+  // A call that the handler has made uses another connection.
+  if (!hasCode(error, "deliver-again") && causes(error).some((link) => link instanceof InboxError))
+    return true;
   if (!(await storeAnswers(context.store))) return true;
   await context.afterOutage();
   return false;
