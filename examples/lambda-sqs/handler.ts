@@ -19,4 +19,5 @@ const accounting = defineConsumer({
 });
 
 export default accounting;
-export const handler = sqsLambda(accounting.route("payments"));
+// The mapping in template.yaml has ReportBatchItemFailures, so SQS delivers only the failed messages again.
+export const handler = sqsLambda(accounting.route("payments"), { reportBatchItemFailures: true });

@@ -23,5 +23,5 @@ Resources:
           Type: SQS
           Properties:
             Queue: !GetAtt Payments.Arn
-            # Without this, Lambda deletes messages that failed.
+            # If you remove this, also remove reportBatchItemFailures in handler.ts, or Lambda deletes failed messages.
             FunctionResponseTypes: [ReportBatchItemFailures]

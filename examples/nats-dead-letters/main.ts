@@ -8,6 +8,7 @@
 // automatically.
 import { jetstream, jetstreamManager } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
+import { DeliverAgainError } from "transactional-inbox";
 import accounting from "./accounting.ts";
 
 // The service applies dead letters that someone retries from quarantine.
@@ -35,9 +36,13 @@ for await (const advisory of received) {
   }
   const id = dead.header.get("Nats-Msg-Id");
   const message = { producer: "shop", id, payload: dead.data };
-  const { settle, retryAfterMs } = await accounting.route("payments").process(message);
-  if (settle === "ack") advisory.ack();
-  else advisory.nak(retryAfterMs);
+  try {
+    await accounting.route("payments").process(message);
+    advisory.ack();
+  } catch (error) {
+    if (!(error instanceof DeliverAgainError)) throw error;
+    advisory.nak(error.retryAfterMs);
+  }
 }
 await connection.close();
 await accounting.close();

@@ -34,8 +34,7 @@ async function chargeCard(effect: Effect, { signal }: DeliveryContext): Promise<
   const { id: charge } = (await response.json()) as { id: string };
   const { order } = effect.json() as { order: string };
   const result = { producer: "payments", tenant: effect.tenant, id: effect.digest, json: { order, charge } };
-  const stored = await shop.route("charged").accept(result).catch(console.error);
-  // The card is charged. A plain error records that the effect may have arrived.
-  if (!stored || stored.settle !== "ack") throw new Error("The charge's id is not stored yet.");
+  // If this throws, the relay records that the effect may have arrived, and calls `deliver` again.
+  await shop.route("charged").accept(result);
   return sent(charge);
 }
