@@ -133,7 +133,7 @@ test("the handlers of docs/handlers.md credit the same payments, and fail for an
     for (const route of ["payments", "deposits", "bonuses", "transfers"] as const) {
       const results = await accounting.route(route).processBatch(
         ["a", "b", "a", "a", "unknown"].map((account, i) => ({ producer: "bank", id: route + i, key: account, json: { account, amount: i + 1 } })),
-      );
+      ).catch((error) => error.results);
       console.log((await pool.query("select balance from account order by id")).rows.map((row) => row.balance).join(" "), results[4].outcome);
     }
     const wrong = await accounting.route("payments").process({ producer: "bank", id: "wrong", json: { account: "a" } });

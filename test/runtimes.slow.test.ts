@@ -59,7 +59,7 @@ const code = `
   const cutting = createServer((socket) => socket.once("data", () => socket.destroy())).listen(0, "127.0.0.1");
   await once(cutting, "listening");
   const url = "http://127.0.0.1:" + cutting.address().port;
-  const call = async (id) => (await shop.route("calls").process({ producer: "shop", id, payload: "{}" })).outcome;
+  const call = async (id) => (await shop.route("calls").process({ producer: "shop", id, payload: "{}" }).catch((error) => error.results[0])).outcome;
   seen.cut = await call("cut");
   await new Promise((resolve) => cutting.close(resolve));
   seen.refused = await call("refused");

@@ -146,6 +146,24 @@ test("the error for a URL in place of a pool, or for a message without a produce
   cases.forEach(([call, expected], i) => assert.match(errors[i]!.join(), expected, call));
 });
 
+test("code that expects a call to return a failure does not compile, but code that throws for one does", () => {
+  const given = `${head} declare const message: JsonMessageInput;`;
+  const stale = [
+    'if ((await route.process(message)).settle === "retry") console.log("again");',
+    'if ((await route.accept(message)).outcome === "busy") console.log("again");',
+    'void (await route.processBatch([message])).filter(({ outcome }) => outcome === "failed");',
+    "const { retryAfterMs } = await route.process(message); console.log(retryAfterMs);",
+  ];
+  for (const errors of errorsOfEach(stale.map((line) => `${given} ${line}`)))
+    assert.match(errors.join(), /have no overlap|'retryAfterMs' does not exist/);
+  const throwing = `${given}
+const { settle, outcome, error } = await route.process(message);
+if (settle !== "ack") throw error ?? new Error(outcome);
+const stored = await route.accept(message);
+if (stored.settle !== "ack") throw stored.error;`;
+  assert.deepEqual(compileErrors([throwing]), []);
+});
+
 test("a program compiles that gives postgres a pool of any type", () => {
   const file = `${head}
 declare const message: JsonMessageInput, unknown: unknown, any: any, either: string | import("pg").Pool;

@@ -5,6 +5,7 @@ import { definitionOf } from "../../src/consumer/define-consumer.ts";
 import { createAdmin, defineConsumer, ids, idempotent } from "../../src/index.ts";
 import { keepLog } from "../support/log.ts";
 import { books, message, quietly, shop } from "./support.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 test("a failed start ends the pool only if nothing else has used it", async (t) => {
   const { options, closing, url } = await shop(t);
@@ -65,7 +66,7 @@ test("with replaces an option also in a route that has its own, and leaves the r
     );
     assert.deepEqual(inForce, Object.values({ ...own, [name]: value }), name);
   }
-  await consumer.route("a").process(message("patient"));
+  await consumer.route("a").process(message("patient")).catch(resultOf);
   assert.equal(await admin.countQuarantine(), 0);
   const hasty = closing(consumer.with({ retry: other.retry }));
   assert.equal((await hasty.route("a").process(message("hasty"))).outcome, "rejected");

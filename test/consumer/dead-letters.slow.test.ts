@@ -16,6 +16,7 @@ import type { Effect } from "../../src/relay.ts";
 import { replay, replayFile } from "../../src/replay.ts";
 import { until } from "../support/wait.ts";
 import { message, quietly, shop } from "./support.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 type Route = Partial<ConsumerDefinition["routes"][string]>;
 const define = defineConsumer as (definition: ConsumerDefinition) => Consumer;
@@ -59,7 +60,7 @@ describe("dead letters", { concurrency: 4 }, () => {
           payload: '{ "a": 1 }',
           headers,
         };
-        await until(async () => (await orders[way](order), await count("quarantine")));
+        await until(async () => (await orders[way](order).catch(resultOf), await count("quarantine")));
         await orders[way](order);
         await until(() => letters.length > 0);
         const [letter] = letters as [Effect];
@@ -151,6 +152,7 @@ describe("dead letters", { concurrency: 4 }, () => {
     await locker.query("begin; lock table inbox.effect");
     const { settle } = await orders
       .process(message("o1"))
+      .catch(resultOf)
       .finally(() => locker.query("commit").then(() => locker.release()));
     assert.deepEqual([settle === "ack", await count("quarantine")], [false, 0]);
     await orders.process(message("o1"));

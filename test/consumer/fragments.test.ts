@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { defineConsumer, sql, statement, type InboxError, type MessageHandler } from "../../src/index.ts";
 import { couldRun } from "../../src/util/sql-text/could-run.ts";
 import { message, shop } from "./support.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 const book = (entry: unknown) => sql`insert into public.booking (entry) values (${entry})`;
 
@@ -106,7 +107,7 @@ test("an unused fragment is not dropped work, but an unused statement is", async
   await consumer.route("own").process(message("a"));
   await consumer.route("shared").processBatch([message("b", "k"), message("c", "k")]);
   assert.deepEqual([await bookings(), calls], [["A", "B", "C"], 3]);
-  const { error } = await consumer.route("own").process(message("dropped"));
+  const { error } = await consumer.route("own").process(message("dropped")).catch(resultOf);
   assert.equal((error as InboxError | undefined)?.code, "dropped-work");
 });
 

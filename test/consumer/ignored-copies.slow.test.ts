@@ -23,6 +23,7 @@ import { logSource, taken, upTo } from "../inbox/claim/log-support.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { until } from "../support/wait.ts";
 import { books, shop } from "./support.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 const due = { timeLimitMs: 30_000 };
 const event = (id: string, shape = "old", type = "paid") => ({
@@ -381,8 +382,8 @@ test("an ignored copy that meets its twin's transaction is not reported as waiti
   const twin = await pool.connect();
   try {
     await twin.query("begin; delete from inbox.message");
-    assert.equal((await route.process(viewed)).outcome, "busy");
-    assert.equal((await route.accept(viewed)).outcome, "busy");
+    assert.equal((await route.process(viewed).catch(resultOf)).outcome, "busy");
+    assert.equal((await route.accept(viewed).catch(resultOf)).outcome, "busy");
   } finally {
     await twin.query("rollback");
     twin.release();

@@ -14,6 +14,7 @@ import {
 import { replay, replayFile } from "../../src/replay.ts";
 import { github } from "../../src/senders.ts";
 import { message, shop } from "./support.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 /** A route whose handler books each message, and then ignores it unless its team exists. */
 async function withTeams(t: TestContext, more: object = {}) {
@@ -66,7 +67,7 @@ for (const transactions of ["own", "shared"])
 
 test("a handler that calls ignored and does not return it fails", async (t) => {
   const { route } = await withTeams(t, { handler: () => void ignored("no such team") });
-  assert.match(String((await route.process(message("a"))).error), /return ignored\(…\)/);
+  assert.match(String((await route.process(message("a")).catch(resultOf)).error), /return ignored\(…\)/);
 });
 
 test("a replay does not count an ignored message as applied", async (t) => {

@@ -6,6 +6,7 @@ import pg from "pg";
 import { defineConsumer, formats, sql, type Consumer, type MessageHandler } from "../../src/index.ts";
 import { gate, inTime, until } from "../support/wait.ts";
 import { books, message, quietly, shop } from "./support.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 const format = formats.json({ producer: "shop", idPath: "/id" });
 const webhook = { verify: false } as const;
@@ -160,7 +161,9 @@ test("a call that gets no lane in time is busy, and its handler is never called"
   };
   const routes = { payments: { lanes: 1, handlerTimeoutMs: 500, handler } };
   const route = closing(defineConsumer({ ...options, routes })).route("payments");
-  const last = (await Promise.all(ids("p", 30).map((id) => route.process(message(id))))).at(-1)!;
+  const last = (await Promise.all(ids("p", 30).map((id) => route.process(message(id)).catch(resultOf)))).at(
+    -1,
+  )!;
   assert.deepEqual([last.outcome, last.settle], ["busy", "retry"]);
   assert.equal((await route.process(message("next"))).outcome, "applied");
   assert.ok(!handled.includes("p29"));

@@ -26,6 +26,7 @@ import { listSource } from "../inbox/waiting/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import { books, message, quietly, secret, shop } from "./support.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 const handler = books("hook");
 const hex = (key: string, text: string) => createHmac("sha256", key).update(text).digest("hex");
@@ -299,7 +300,11 @@ test("status, the doctor and the console call a route failing, and not its whole
   const failing = async () => (await admin.consumers())[0]?.failingRoutes;
 
   const called = open({ routes, [tuning]: { tallyEveryMs: 0 } });
-  for (let i = 0; i < 12; i++) await called.route("payments").process(message(`called-${i}`));
+  for (let i = 0; i < 12; i++)
+    await called
+      .route("payments")
+      .process(message(`called-${i}`))
+      .catch(resultOf);
   assert.deepEqual(await failing(), ["payments"]);
   assert.match((await inbox("status")).stdout, /^shop +receiving /m);
   await called.close();
@@ -307,7 +312,11 @@ test("status, the doctor and the console call a route failing, and not its whole
   const consumer = open({ routes, workerLeaseMs: 3_000 });
   const service = await consumer.start(quietly);
   await consumer.route("refunds").process(message("refund"));
-  for (let i = 0; i < 3; i++) await consumer.route("payments").process(message(`served-${i}`));
+  for (let i = 0; i < 3; i++)
+    await consumer
+      .route("payments")
+      .process(message(`served-${i}`))
+      .catch(resultOf);
   assert.equal((await service.health()).runs["payments"]!.status, "failing");
   await until(failing, (names) => names?.join() === "payments");
   assert.equal((await admin.consumers())[0]!.state, "failing");

@@ -18,6 +18,7 @@ import { signedRequests } from "../../src/testing/signed-request.ts";
 import { memoryBroker } from "../inbox/many-schemas/support.ts";
 import { until } from "../support/wait.ts";
 import { books, message, quietly, secret, shop } from "./support.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 const bank = {
   webhook: { verify: { scheme: "standard-webhooks", secret } },
@@ -214,7 +215,7 @@ test("a returned statement of Drizzle is refused, and so is a message of another
   const { options, closing } = await shop(t);
   const routes = { one: { tenant: "acme", handler: () => ofDrizzle`select 1` } };
   const route = closing(defineConsumer({ ...options, routes })).route("one");
-  const { outcome, error } = await route.process(message("m1"));
+  const { outcome, error } = await route.process(message("m1")).catch(resultOf);
   assert.notEqual(outcome, "applied");
   assert.match(String(error), /a statement of Drizzle that has not run/);
   const other = { ...message("m2"), tenant: "other" };

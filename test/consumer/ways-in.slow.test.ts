@@ -31,6 +31,7 @@ import { keepLog } from "../support/log.ts";
 import { testUrl } from "../support/postgres.ts";
 import { until } from "../support/wait.ts";
 import { quietly } from "./support.ts";
+import { resultOf, resultsOf } from "../support/failed-call.ts";
 
 type Context = RouteContext<undefined, { mail: unknown }>;
 
@@ -191,8 +192,8 @@ const ways: Record<string, Way> = {
       await retryQuarantined(scene);
     },
   },
-  process: { request: "none", bring: (scene) => payments(scene).process(given) },
-  processBatch: { request: "none", bring: (scene) => payments(scene).processBatch([given]) },
+  process: { request: "none", bring: (scene) => payments(scene).process(given).catch(resultOf) },
+  processBatch: { request: "none", bring: (scene) => payments(scene).processBatch([given]).catch(resultsOf) },
   "accept and runDue": {
     request: "none",
     route: () => ({}),

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { defineConsumer, type MessageHandler } from "../../src/index.ts";
 import { message, quietly, shop } from "../consumer/support.ts";
 import { until } from "../support/wait.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 const handler: MessageHandler = ({ id }) => assert.ok(id.startsWith("good"));
 
@@ -24,7 +25,7 @@ test("another replica's success ends the failing of that route only, until new m
   await active.runDue({ timeLimitMs: 60_000 });
   await until(failing, (names) => names === "refunds");
   assert.match(logged.join("\n"), /no longer failing: other processes apply messages. \[route orders/);
-  for (const id of ["a", "b"]) await standby.route("orders").process(message(id));
+  for (const id of ["a", "b"]) await standby.route("orders").process(message(id)).catch(resultOf);
   await until(failing, (names) => names === "orders,refunds");
 });
 

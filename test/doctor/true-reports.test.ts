@@ -11,6 +11,7 @@ import { message, quietly, shop } from "../consumer/support.ts";
 import { keysOf } from "../operate/rekey/support.ts";
 import { inTransaction, testOutbox } from "../outbox/support.ts";
 import { effect, startRelay, until } from "../relay/support.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 const ann = { by: "ann", why: "asked" };
 const routes = { orders: { handler: () => quarantine("no account") } };
@@ -66,7 +67,7 @@ test("a consumer without its payload key says so at its start, and what it could
   );
   await consumer.start(quietly);
   await until(() => errors.some((text) => text.includes("has started without its payload key")));
-  assert.equal((await consumer.route("orders").process(message("1"))).settle, "retry");
+  assert.equal((await consumer.route("orders").process(message("1")).catch(resultOf)).settle, "retry");
   const finding = (await doctor(store)).find(({ code }) => code === "payload-key-missing");
   assert.match(finding!.problem, /the current key for "shop" \(1 message not stored\)/);
   const [explained] = await admin.explain({ id: "1" });

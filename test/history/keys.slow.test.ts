@@ -9,6 +9,7 @@ import { gate, inTime, until } from "../support/wait.ts";
 import { applied, correction, decider, order, rebuild, releases } from "./using.ts";
 import { TestRoute } from "../support/route.ts";
 import { lastRelease } from "../releases/releases.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 const released = (await importReleased(lastRelease, ["src/index.ts", "src/replay.ts"])) as {
   defineConsumer: typeof defineConsumer;
@@ -54,7 +55,7 @@ async function tills(t: TestContext, tenants: readonly string[] = []) {
         const message = order(`live${round}-${sent}`, { key: `k${sent++ % keys}`, tenant: "a" });
         let answer;
         // At serializable, handlers of different keys conflict on so small a table.
-        do answer = await consumer.route("orders").process(message);
+        do answer = await consumer.route("orders").process(message).catch(resultOf);
         while (hasCode(answer.error, "transaction-conflict"));
         assert.equal(answer.outcome, "applied", answer.error);
         await sleep(5);

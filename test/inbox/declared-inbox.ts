@@ -8,11 +8,12 @@ import { tuning } from "../../src/util/tuning.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { testInbox, usualOptions, type TestInbox, type TestInboxOptions } from "./support.ts";
+import { resultOf, resultsOf } from "../support/failed-call.ts";
 
 /** The calls of a consumer's only route. Each takes the handler that the route has from then on. */
 export interface DeclaredCalls {
   process(message: MessageInput, handler: MessageHandler): Promise<Processed<unknown>>;
-  processBatch(messages: readonly MessageInput[], handler: MessageHandler): Promise<Processed<unknown>[]>;
+  processBatch(messages: readonly MessageInput[], handler: MessageHandler): Promise<readonly Processed[]>;
   run(source: Source, handler: MessageHandler): Promise<Run>;
 }
 
@@ -51,8 +52,8 @@ export async function declaredInbox(t: Scope, options: Options = {}): Promise<De
       return consumer.route("main");
     };
     return {
-      process: (message, next) => routeWith(next).process(message),
-      processBatch: (messages, next) => routeWith(next).processBatch(messages),
+      process: (message, next) => routeWith(next).process(message).catch(resultOf),
+      processBatch: (messages, next) => routeWith(next).processBatch(messages).catch(resultsOf),
       run: (source, next) => routeWith(next).run(() => source),
     };
   }

@@ -19,6 +19,7 @@ import { listSource } from "../inbox/waiting/support.ts";
 import { message as listed } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { gate, until } from "../support/wait.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 const Paid = z.object({ cents: z.int() });
 
@@ -155,7 +156,7 @@ test("without its provider, a handler is refused and no message counts as failed
   await assert.rejects(consumer.runDue({ timeLimitMs: 60_000 }), refusal);
   await assert.rejects(consumer.start({ port: false, signals: false }), refusal);
   for (let tries = 0; tries < 2; tries++) {
-    const { settle, error } = await consumer.route("hidden").process(message("h1"));
+    const { settle, error } = await consumer.route("hidden").process(message("h1")).catch(resultOf);
     assert.equal(settle, "retry");
     assert.match(String(error), /must be a route's handler/);
   }

@@ -8,6 +8,7 @@ import { joined } from "../../src/joined.ts";
 import { ConsumerModule, ConsumerService, injected } from "../../src/nestjs.ts";
 import { fail, messageOf, openScene } from "../orm/joined/scene.ts";
 import { onTestEnd } from "../support/cleanup.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 for (const client of ["Prisma 7", "Drizzle on pg"]) {
   test(`a provider writes in its message's transaction if the module's orm is a joined client of ${client}`, async (t) => {
@@ -28,7 +29,8 @@ for (const client of ["Prisma 7", "Drizzle on pg"]) {
 
     const route = app.get<ConsumerService>(ConsumerService).consumer.route("orders");
     const outcomes: string[] = [];
-    for (const id of ["good", "good", "bad"]) outcomes.push((await route.process(messageOf(id))).outcome);
+    for (const id of ["good", "good", "bad"])
+      outcomes.push((await route.process(messageOf(id)).catch(resultOf)).outcome);
     assert.deepEqual(outcomes, ["applied", "duplicate", "failed"]);
     assert.deepEqual(await takeRows(), ["good"]);
   });

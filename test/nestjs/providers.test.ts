@@ -19,6 +19,7 @@ import type { Effect } from "../../src/relay/effect.ts";
 import { message, shop } from "../consumer/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 @Injectable()
 class Books {
@@ -153,7 +154,7 @@ test("a message waits while the provider of a wrapped handler is missing", async
     [consumer, /withProviders/],
     [own(), /must be a provider of a module/],
   ] as const) {
-    const { settle, error } = await one.route("one").process(message("1"));
+    const { settle, error } = await one.route("one").process(message("1")).catch(resultOf);
     assert.equal(settle, "retry");
     assert.match(String(error), text);
   }

@@ -103,7 +103,7 @@ test("the consumer with Prisma in docs/handlers.md compiles under strict, and bo
   const rest = `
     for (const account of ["a", "a", "unknown"]) {
       const payment = { producer: "bank", id: account, json: { account, amount: 5 } };
-      console.log((await accounting.route("payments").process(payment)).outcome);
+      console.log((await accounting.route("payments").process(payment).catch((error) => error.results[0])).outcome);
     }
     await accounting.close();`;
   assert.equal(await runExample(t, database, "prisma", program + rest, {}), "applied\nduplicate\nfailed\n");

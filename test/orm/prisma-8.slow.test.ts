@@ -13,6 +13,7 @@ import { pgbouncerPath, startPgbouncer } from "../support/pgbouncer.ts";
 import { requireOrSkip } from "../support/require-or-skip.ts";
 import { prisma8Client, rawRows, type Prisma8 } from "./prisma-8-client.ts";
 import { testOrm } from "./test-orm.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 for (const binding of ["pg", "url"])
   test(`Prisma 8 with the option ${binding} works behind PgBouncer, and other clients keep their settings`, async (t) => {
@@ -97,7 +98,7 @@ test("a plan of Prisma 8 that a handler only returns does not count as applied",
     routes: { orders: { handler } },
   });
   onTestEnd(t, () => consumer.close());
-  const { outcome, error } = await consumer.route("orders").process(message("m"));
+  const { outcome, error } = await consumer.route("orders").process(message("m")).catch(resultOf);
   assert.notEqual(outcome, "applied");
   assert.match(String(error), /does not run/);
 });

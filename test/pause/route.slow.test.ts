@@ -15,6 +15,7 @@ import { signedRequests } from "../../src/testing/signed-request.ts";
 import { books, message, quietly, secret, shop } from "../consumer/support.ts";
 import { memoryBroker } from "../inbox/many-schemas/support.ts";
 import { gate, until } from "../support/wait.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 const ann = { by: "ann", why: "wrong amounts" };
 const wrong = { consumer: "shop", route: "wrong" };
@@ -60,7 +61,7 @@ for (const [tenants, pausedIn] of [
       [true, false],
     );
     const refused = await until(
-      () => route.process(message("before")),
+      () => route.process(message("before")).catch(resultOf),
       ({ settle }) => settle === "retry",
     );
     assert.match(
@@ -90,7 +91,7 @@ for (const [tenants, pausedIn] of [
     await admin.pause("shop", ann);
     await admin.resume("shop", ann);
     await until(
-      () => consumer.route("other").process(message("later")),
+      () => consumer.route("other").process(message("later")).catch(resultOf),
       ({ settle }) => settle === "ack",
     );
     assert.deepEqual(ofRoute(await bookings(), "wrong"), ["wrong: before"]);
@@ -216,7 +217,9 @@ test("a call that has waited for a connection learns of the pause in its own tra
   await consumer.runDue({ timeLimitMs: 60_000 });
   await consumer.route("wrong").process(message("before"));
   const client = await pool.connect();
-  const calls = (["wrong", "other"] as const).map((name) => consumer.route(name).process(message(name)));
+  const calls = (["wrong", "other"] as const).map((name) =>
+    consumer.route(name).process(message(name)).catch(resultOf),
+  );
   await admin.pause(wrong, ann);
   const pausedAt = performance.now();
   await until(() => performance.now() - pausedAt > 2_000);

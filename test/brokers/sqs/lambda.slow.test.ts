@@ -51,7 +51,7 @@ const lambda = (
   inbox: TestInbox["inbox"],
   handler: MessageHandler,
   more: { readonly answerBeforeMs?: number; readonly reportBatchItemFailures?: boolean } = {},
-) => lambdaOf(inbox, handler, { identity, ...more });
+) => lambdaOf(inbox, handler, { identity, reportBatchItemFailures: true, ...more });
 
 test("exactly what is not done is named: failed ones, and nothing that is applied, a duplicate or in quarantine", async (t) => {
   const { inbox, effects, quarantined } = await testInbox(t);
@@ -149,7 +149,7 @@ test("a batch handler takes part in the same way", async (t) => {
         await tx.query("insert into applied (message_id) values ($1)", [id]);
       }
     }),
-    { identity },
+    { identity, reportBatchItemFailures: true },
   );
   assert.deepEqual(await failedIn(run(standard("a", "bx", "c"))), ["sqs-bx"]);
   assert.deepEqual(await effects(), { a: 1, c: 1 });
@@ -175,6 +175,20 @@ test("where the mapping does not read the answer, a batch that is not done whole
   await assert.rejects(run(standard("a", "bx")), /1 of 2 messages are not done/);
   assert.deepEqual(await failedIn(run(standard("a"))), []);
   assert.deepEqual(await effects(), { a: 1 });
+});
+
+test("by default, a batch that does not fit into the function's time ends in an error, and nothing of it is lost", async (t) => {
+  const { inbox, effects } = await testInbox(t);
+  const { opened, open } = gate();
+  const handler: MessageHandler = async (message, given) => {
+    await recordEffect(message, given);
+    await opened;
+  };
+  const run = lambdaOf(inbox, handler, { identity, answerBeforeMs: 5_000 });
+  await assert.rejects(run(fifo("g1", "g2"), context(5_200)), /2 of 2 messages are not done/);
+  open();
+  assert.deepEqual(await failedIn(run(fifo("g1", "g2"))), []);
+  assert.deepEqual(await effects(), { g1: 1, g2: 1 });
 });
 
 test("a message has the same name through Lambda as through the source, attributes included", async (t) => {

@@ -8,6 +8,7 @@ import { until } from "../../support/wait.ts";
 import { effectsInOrder, listSource } from "./support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
+import { resultOf } from "../../support/failed-call.ts";
 
 const messages = (name: string) =>
   Array.from({ length: 20 }, (_, i) => message(`${name}-${i}`, { key: `k${i}` }));
@@ -121,9 +122,9 @@ test("a lone webhook uses up no attempts while another route fails on a missing 
   const routes = { queue: { handler }, hooks: { handler } };
   const consumer = defineConsumer({ name: "accounting", pool, schema, logger: keepLog().logger, routes });
   onTestEnd(t, consumer.close);
-  for (const one of messages("queue").slice(0, 3)) await consumer.route("queue").process(one);
+  for (const one of messages("queue").slice(0, 3)) await consumer.route("queue").process(one).catch(resultOf);
   for (let i = 0; i < 7; i++)
-    assert.equal((await consumer.route("hooks").process(message("hook"))).outcome, "failed");
+    assert.equal((await consumer.route("hooks").process(message("hook")).catch(resultOf)).outcome, "failed");
   assert.deepEqual(await quarantined(), []);
 });
 

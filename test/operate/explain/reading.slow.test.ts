@@ -21,6 +21,7 @@ import { shop } from "../../consumer/support.ts";
 import { inTransaction } from "../../outbox/support.ts";
 import { testPool } from "../../support/postgres.ts";
 import { TestRoute } from "../../support/route.ts";
+import { resultOf } from "../../support/failed-call.ts";
 
 const ann = { by: "ann", why: "<i>wrong</i> mails" };
 const redact = ["/card"];
@@ -68,7 +69,7 @@ async function openShop(t: TestContext, more: Partial<Parameters<typeof defineCo
     ...place,
     consumer,
     order,
-    send: (id: string, rest = {}) => consumer.route("orders").process(order(id, rest)),
+    send: (id: string, rest = {}) => consumer.route("orders").process(order(id, rest)).catch(resultOf),
     keep: (id: string, rest = {}) => consumer.route("orders").accept(order(id, rest)),
     reading: createAdmin({ store, redact }),
     inbox: (...args: readonly string[]) => runHere(args, { env: { DATABASE_URL: place.url } }),

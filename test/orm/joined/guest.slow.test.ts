@@ -19,6 +19,7 @@ import { inboxDatabase } from "../../support/postgres.ts";
 import { gate, until } from "../../support/wait.ts";
 import { clients, poolSize } from "./clients.ts";
 import { messageOf, openScene, type Scene } from "./scene.ts";
+import { resultOf } from "../../support/failed-call.ts";
 
 function consumerIn(
   t: Scope,
@@ -77,7 +78,8 @@ for (const name of Object.keys(clients)) {
       routes: { events: { handler } },
       destinations: { jobs: { deliver: () => sent() } },
     });
-    for (const id of ["applied", "failed"]) await consumer.route("events").process(messageOf(id));
+    for (const id of ["applied", "failed"])
+      await consumer.route("events").process(messageOf(id)).catch(resultOf);
     await request("of a page");
     const waiting = await createAdmin({ store: await consumer.store() }).listWaiting({ destination: "jobs" });
     assert.deepEqual(waiting.map(({ messageId }) => messageId).sort(), [

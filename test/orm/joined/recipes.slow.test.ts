@@ -14,6 +14,7 @@ import { onTestEnd } from "../../support/cleanup.ts";
 import { installPackages } from "../../support/install-packages.ts";
 import { gate, until } from "../../support/wait.ts";
 import { fail, messageOf, openScene } from "./scene.ts";
+import { resultOf } from "../../support/failed-call.ts";
 
 const guide = readFileSync(join(import.meta.dirname, "../../../docs/existing-application.md"), "utf8");
 
@@ -43,7 +44,7 @@ test("a bound job of p-queue writes in the transaction of its own message", asyn
   });
   const first = route.process(messageOf("first")).finally(firstIsDone.open);
   await firstRuns.opened;
-  const second = await route.process(messageOf("second"));
+  const second = await route.process(messageOf("second")).catch(resultOf);
   assert.deepEqual(
     [(await first).outcome, second.outcome, await takeRows()],
     ["applied", "failed", ["first"]],
@@ -101,7 +102,7 @@ test("a job reaches the application's queue after the commit, also if that queue
   });
   onTestEnd(t, () => billing.close());
   for (const [id, outcome] of Object.entries({ bad: "failed", good: "applied" }))
-    assert.equal((await billing.route("stripe").process(messageOf(id))).outcome, outcome);
+    assert.equal((await billing.route("stripe").process(messageOf(id)).catch(resultOf)).outcome, outcome);
   await billing.start({ port: false, signals: false });
   await until(() => added.length > 0);
   assert.match(JSON.stringify(added), /^\[\["sync-seats",\{"teamId":"good"\},\{"jobId":"[^"]+"\}\]\]$/);

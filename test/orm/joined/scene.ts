@@ -4,6 +4,7 @@ import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { inboxDatabase } from "../../support/postgres.ts";
 import { clients, type Place } from "./clients.ts";
+import { resultsOf } from "../../support/failed-call.ts";
 
 /** Opens an application with an empty table `orders`, and lets a test run handlers in its consumer. */
 export async function openScene(t: Scope, name: string, join: Place["join"], usual: object = {}) {
@@ -43,7 +44,7 @@ export async function openScene(t: Scope, name: string, join: Place["join"], usu
     routeWith,
     /** Runs a handler for each of these messages in one call. Resolves with "applied" or the error of each. */
     async handle(handler: MessageHandler, options: object = {}, ids = ["m"]) {
-      const all = await routeWith(handler, options).processBatch(ids.map(messageOf));
+      const all = await routeWith(handler, options).processBatch(ids.map(messageOf)).catch(resultsOf);
       return all.map(({ outcome, error }) => (error ? `${codeOf(error)}: ${error.message}` : outcome)).join();
     },
     /** Empties the table, and resolves with the ids that were committed. */

@@ -11,6 +11,7 @@ import { interpret, Planned, shortLimitMs, type Trace } from "./interpret.ts";
 import { judge, type Finding } from "./judge.ts";
 import type { Library } from "./library.ts";
 import { has, ways, type Program } from "./program.ts";
+import { resultOf, resultsOf } from "../../support/failed-call.ts";
 
 export interface Setting {
   readonly clientName: ClientName;
@@ -192,8 +193,8 @@ export class Service {
       );
     const messages = ids.map((id) => ({ producer: "shop", id, json: {} }));
     const answers = await (first.way === "shared"
-      ? route.processBatch(messages)
-      : Promise.all(messages.map((message) => route.process(message))));
+      ? route.processBatch(messages).catch(resultsOf)
+      : Promise.all(messages.map((message) => route.process(message).catch(resultOf))));
     answers.forEach(({ error, outcome }, at) => this.#errors.set(ids[at]!, error ?? outcome));
     return answers.map(({ outcome }) => outcome === "applied");
   }

@@ -5,6 +5,7 @@ import type { AddressInfo } from "node:net";
 import { effectResults } from "../../../src/index.ts";
 import { httpDestination } from "../../../src/relay.ts";
 import { payment, type Shop } from "../shop.ts";
+import { resultOf } from "../../support/failed-call.ts";
 
 /** What the dumps of 80943bf5 and of all later releases also hold. */
 export const since80943bf5: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
@@ -39,7 +40,7 @@ export const since80943bf5: Readonly<Record<string, (shop: Shop) => Promise<void
   },
   async "the failed attempts of a message whose sender must deliver it again"({ route }) {
     const handler = () => Promise.reject(new Error("not now"));
-    const third = await route("awaited", { handler }).process(payment("comes-again"));
+    const third = await route("awaited", { handler }).process(payment("comes-again")).catch(resultOf);
     assert.deepEqual([third.outcome, third.attempts], ["failed", 3]);
   },
 };

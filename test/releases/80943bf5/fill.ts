@@ -2,6 +2,7 @@ import { again, httpDestination } from "../../../src/relay.ts";
 import { payment } from "../shop.ts";
 import { notNow, type Fill } from "../writer/filling.ts";
 import { silentBank } from "../writer/silent-bank.ts";
+import { resultOf } from "../../support/failed-call.ts";
 
 /** Stores what the cases in this folder look for. */
 export const fill: Fill = {
@@ -28,6 +29,7 @@ export const fill: Fill = {
     await withOutbox("instalments", (outbox, client) => outbox.send(client, instalment));
   },
   async "the failed attempts of a message whose sender must deliver it again"({ route }) {
-    for (let i = 0; i < 2; i++) await route("awaited", { handler: notNow }).process(payment("comes-again"));
+    for (let i = 0; i < 2; i++)
+      await route("awaited", { handler: notNow }).process(payment("comes-again")).catch(resultOf);
   },
 };

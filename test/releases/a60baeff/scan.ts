@@ -1,5 +1,6 @@
 import type { MessageHandler } from "../../../src/index.ts";
 import { payment, type Shop } from "../shop.ts";
+import { resultOf } from "../../support/failed-call.ts";
 
 /** Gives these messages to the consumer "scans", one after another. The message "huge" times out, and all others succeed. */
 export async function scan({ route, book }: Shop, ids: readonly string[]): Promise<void> {
@@ -8,5 +9,5 @@ export async function scan({ route, book }: Shop, ids: readonly string[]): Promi
       ? Promise.reject(new DOMException("The operation timed out.", "TimeoutError"))
       : book("scans")(message, context);
   const scans = route("scans", { handler });
-  for (const id of ids) await scans.process(payment(id));
+  for (const id of ids) await scans.process(payment(id)).catch(resultOf);
 }

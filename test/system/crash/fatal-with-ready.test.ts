@@ -3,6 +3,7 @@ import { createServer, type AddressInfo, type Socket } from "node:net";
 import { test } from "node:test";
 import pg from "pg";
 import { defineConsumer } from "../../../src/index.ts";
+import { resultOf } from "../../support/failed-call.ts";
 
 const message = (type: string, body: Buffer): Buffer => {
   const length = Buffer.alloc(4);
@@ -36,7 +37,8 @@ test("survives a server that ends in the very moment it has let a connection in"
   for (let i = 0; i < 3; i++) {
     const processed = await consumer
       .route("payments")
-      .process({ producer: "payments", id: `m${i}`, payload: "1" });
+      .process({ producer: "payments", id: `m${i}`, payload: "1" })
+      .catch(resultOf);
     assert.equal(processed.outcome, "failed");
     assert.equal(processed.settle, "retry");
   }

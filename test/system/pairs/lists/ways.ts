@@ -11,6 +11,7 @@ import { defineSender, github, sendgrid, stripe } from "transactional-inbox/send
 import type { Replica } from "../world/fleet.ts";
 import { tenant, type Answer, type Delivery } from "../world/journal.ts";
 import type { Feature } from "./entry.ts";
+import { resultOf } from "../../../support/failed-call.ts";
 
 export interface Way extends Feature {
   /** What the guides promise for a delivery that fails: a copy beside the error, that it is stored and acknowledged, or nothing. */
@@ -107,12 +108,12 @@ const answerOf = ({ outcome, settle }: Processed): Answer => ({
 export const accepting =
   (producer = "bank"): Way["deliver"] =>
   async (replica, delivery) =>
-    answerOf(await replica.route.accept({ ...messageOf(delivery), producer }));
+    answerOf(await replica.route.accept({ ...messageOf(delivery), producer }).catch(resultOf));
 
 export const processing =
   (producer = "bank"): Way["deliver"] =>
   async (replica, delivery) =>
-    answerOf(await replica.route.process({ ...messageOf(delivery), producer }));
+    answerOf(await replica.route.process({ ...messageOf(delivery), producer }).catch(resultOf));
 
 const apart = (reason: string, ...names: readonly string[]): Record<string, string> =>
   Object.fromEntries(names.map((name) => [name, reason]));

@@ -5,6 +5,7 @@ import type { EffectBody } from "../protocol.ts";
 import { declare } from "./declare.ts";
 import { hasProcessInTransaction } from "./own-transactions.ts";
 import type { World } from "./world.ts";
+import { resultOf } from "../../../support/failed-call.ts";
 
 /** The recipe of docs/operations/adopting.md. */
 const withOldConsumer =
@@ -43,7 +44,7 @@ export async function renameConsumer(world: World, random: Random): Promise<stri
     const number = random.whole(1, 6);
     const message = { producer: "crm", id: `note${number}`, key: `customer${number % 3}`, payload: "{}" };
     // More and more processes have the new name.
-    const { settle } = await (random.chance(n / deliveries) ? renamed : old).process(message);
+    const { settle } = await (random.chance(n / deliveries) ? renamed : old).process(message).catch(resultOf);
     if (settle === "ack") journal.requested.push(mailOf(message.key));
   }
   journal.expect(

@@ -13,6 +13,7 @@ import { redrive, sendAlike } from "./producer.ts";
 import { transmitAll } from "./senders.ts";
 import { settle } from "./settle.ts";
 import type { World } from "./world.ts";
+import { resultOf } from "../../../support/failed-call.ts";
 
 const keptPromise = "ids are kept for their retention";
 const retentionMs = 30 * dayMs;
@@ -140,7 +141,7 @@ export async function outliveRetention(world: World, name: string): Promise<numb
     routes: { [routeName("orders")]: { handler: () => undefined } },
   }).route(routeName("orders"));
   const use = (): Promise<unknown> =>
-    route.process({ producer, id: `live${++world.processes}`, payload: "{}" });
+    route.process({ producer, id: `live${++world.processes}`, payload: "{}" }).catch(resultOf);
   await use();
   await sleep(2_500);
   await use();
