@@ -366,7 +366,8 @@ test("reconcile misses an id that one route has ignored, if another has failed o
   const { options, closing, store, pool } = await shop(t);
   const routes = { customers: { handler: others }, payments: { handler: () => assert.fail("It is down.") } };
   const consumer = closing(defineConsumer({ ...options, routes }));
-  for (const route of ["customers", "payments"] as const) await consumer.route(route).process(event("a"));
+  for (const route of ["customers", "payments"] as const)
+    await consumer.route(route).process(event("a")).catch(resultOf);
   const sent = sentQuery(pool, "select 'a' as id, 'shop' as producer");
   const until = new Date(Date.now() + 60_000);
   const { applied, differences } = await reconcile({ store, consumer: "shop", until, sent });

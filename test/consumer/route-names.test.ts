@@ -12,6 +12,7 @@ import { runHere } from "../cli/in-process.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { books, message, quietly, shop } from "./support.ts";
 import { TestRoute } from "../support/route.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 // The module must use the same copy of the package as the commands, which are bundled with this test.
 Object.assign(globalThis, { routeNamesLibrary: { defineConsumer } });
@@ -153,7 +154,7 @@ test("a failed message that only its sender has shows its route, also when it is
   const { options, closing, admin, logged } = await shop(t);
   const fails = () => Promise.reject(new Error("no account"));
   const consumer = closing(defineConsumer({ ...options, routes: { refunds: { handler: fails } } }));
-  await consumer.route("refunds").process(message("ref-1"));
+  await consumer.route("refunds").process(message("ref-1")).catch(resultOf);
   assert.equal((await admin.explain({ id: "ref-1" }))[0]!.route, "refunds");
   assert.deepEqual((await admin.stuck({ afterMs: 0 }))[0]!.routes, ["refunds"]);
   assert.match(logged.join("\n"), /^warn: Consumer "shop" failed on message "ref-1": .*\[route refunds\]$/m);

@@ -214,7 +214,10 @@ const ways: Record<string, Way> = {
     bring(scene) {
       const record = { messageId: "m", body: JSON.stringify(event), attributes: {}, messageAttributes: {} };
       const Records = [{ ...record, eventSourceARN: "arn:aws:sqs:eu-central-1:1:payments" }];
-      return sqsLambda(payments(scene))({ Records }, { getRemainingTimeInMillis: () => 600_000 });
+      return sqsLambda(payments(scene), { reportBatchItemFailures: true })(
+        { Records },
+        { getRemainingTimeInMillis: () => 600_000 },
+      );
     },
   },
   "test kit": {

@@ -6,6 +6,7 @@ import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import { ann, email, leftIn } from "./erase-support.ts";
 import { TestRoute } from "../support/route.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 const about = (id: string, key?: string) => ({ ...message(id, key), payload: JSON.stringify({ email }) });
 const cases = [undefined, "7d"].flatMap((history) =>
@@ -101,7 +102,7 @@ test("nor is another attempt's error that has the same text as the last error of
   // An outage leaves no attempt of its own.
   const classifyError = () => (calls === 2 ? ("environment" as const) : undefined);
   const consumer = closing(defineConsumer({ ...options, classifyError, routes: { requests: { handler } } }));
-  await consumer.route("requests").process(message("order"));
+  await consumer.route("requests").process(message("order")).catch(resultOf);
   await consumer.route("requests").accept(message("redact"));
   await consumer.start(quietly);
   await until(async () => (await admin.countWaiting({ consumer: "shop" })) === 0);

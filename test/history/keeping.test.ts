@@ -18,6 +18,7 @@ import {
 import { books, message, shop } from "../consumer/support.ts";
 import { until } from "../support/wait.ts";
 import { logSource, taken, upTo } from "../inbox/claim/log-support.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 const rowsOf = async (pool: pg.Pool, columns = "message_id || ' ' || outcome") =>
   (
@@ -63,7 +64,7 @@ test("the history has what was applied or ignored, and no duplicate, failure or 
   const headers = { Authorization: "Bearer secret", trace: "t1" };
   const first = { ...typed("a", "paid"), tenant: "north", time, headers, payload: '{"cents": 5}' };
   for (const one of [first, typed("b", "ping"), typed("c", "broken"), typed("d", "late")])
-    for (const _ of [1, 2]) await orders.process(one);
+    for (const _ of [1, 2]) await orders.process(one).catch(resultOf);
   await consumer.route("others").process(typed("e", "paid"));
 
   assert.deepEqual(await rowsOf(pool), ["a applied", "b ignored"]);

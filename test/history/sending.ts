@@ -8,6 +8,7 @@ import {
 } from "../../src/index.ts";
 import type { Effect } from "../../src/relay.ts";
 import { shop } from "../consumer/support.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 export const ann = { by: "ann", why: "the partner has lost them" };
 export const partner = { destination: "partner" };
@@ -65,7 +66,8 @@ export async function sendingShop(t: TestContext, options: object = {}) {
       async ask(...json: Asked[]) {
         const { result, error } = await consumer
           .route("orders")
-          .process({ producer: "web", id: `order-${++orders}`, json });
+          .process({ producer: "web", id: `order-${++orders}`, json })
+          .catch(resultOf);
         if (error) throw error;
         return result;
       },

@@ -3,6 +3,7 @@ import { createServer, type RequestListener } from "node:http";
 import { text } from "node:stream/consumers";
 import { inspect } from "node:util";
 import type { Consumer, Logger, MessageInput } from "transactional-inbox";
+import { resultOf } from "../../../support/failed-call.ts";
 import * as product from "../product.ts";
 import {
   consumer,
@@ -85,7 +86,7 @@ interface Calls {
 /** Gives a payload to `process` or to `accept`, and resolves with whether it was taken. */
 async function take({ declared }: Calls, way: "call" | "accept", payload: string): Promise<boolean> {
   const route = declared.route(routeName(way));
-  const { settle } = await route[way === "call" ? "process" : "accept"](messageOf(payload));
+  const { settle } = await route[way === "call" ? "process" : "accept"](messageOf(payload)).catch(resultOf);
   return settle === "ack";
 }
 
