@@ -6,6 +6,7 @@ import { defineConsumer, retryIn, sql, type Message, type RouteDefinition } from
 import { message, quietly, shop } from "../consumer/support.ts";
 import { cases, genuine, type Case } from "../senders/support.ts";
 import { gate, until } from "../support/wait.ts";
+import { resultOf } from "../support/failed-call.ts";
 
 const senders = Object.entries<Case>(cases);
 const names = senders.map(([name]) => name);
@@ -110,7 +111,7 @@ for (const host of ["server", "runDue"] as const)
     await t.test("a pause", async () => {
       await admin.pause("shop", by);
       await until(
-        () => consumer.route("probe").process(message("probe")),
+        () => consumer.route("probe").process(message("probe")).catch(resultOf),
         ({ outcome }) => outcome === "failed",
       );
       assert.deepEqual(await deliver(), names.map(stored));
