@@ -69,6 +69,10 @@ export interface Format {
   readonly fingerprint?: FingerprintOptions | undefined;
   /** The headers that hold the identity. An HTTP request that repeats one of them is refused. */
   readonly identityHeaders?: readonly string[] | undefined;
+  /** The option `producer` that it was made with, if any. */
+  readonly producer?: string | ((channel: string) => string | undefined) | undefined;
+  /** Whether the sender gives an event another identity for each endpoint, so that two webhooks never get the same one. */
+  readonly idsPerEndpoint?: boolean | undefined;
   /** The keys that lead to the id in a JSON document. In a file, a document with a value there is a message, not a capture. */
   readonly idTokens?: readonly string[] | undefined;
   /** The options that decide what the format reads, as a text. If it changes, files that were done are read again. */

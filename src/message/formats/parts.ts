@@ -84,7 +84,9 @@ export function withParts(
   plain: Format,
   { documentOf = parsePayload, ownTenant, makesOwnHeaders = false }: OwnParts = {},
 ): Format {
-  const format = carryingFingerprint(makesOwnHeaders ? keepingBrokerHeaders(plain) : plain);
+  const producer = property(options, "producer") as Format["producer"];
+  const named = producer === undefined ? plain : { ...plain, read: plain.read.bind(plain), producer };
+  const format = carryingFingerprint(makesOwnHeaders ? keepingBrokerHeaders(named) : named);
   const given = options ?? {};
   const places: Places = {
     type: typePlace(given),
