@@ -431,7 +431,7 @@ create table inbox.effect (
   digest        uuid not null,
   position      bigint not null,
   requested_at  timestamptz not null default now(),
-  -- The first 16 bytes of SHA-256 of the payload. Empty without a payload.
+  -- The first 16 bytes of SHA-256 of the payload. Empty without a payload. More may follow: see same_payload.
   fingerprint   bytea not null,
   -- True: a declared consumer has requested it, so its tenant is meant, also if it has none. Null: unknown. An effect without a
   -- tenant may then stand for that of a tenant.

@@ -52,15 +52,16 @@ begin
   if strict then
     select e.digest into conflict
       from unnest(digests, fingerprints) as e (digest, fingerprint)
-     where e.fingerprint <> (select f.fingerprint from inbox.effect f where f.digest = e.digest) limit 1;
+     where not inbox.same_payload(e.fingerprint, (select f.fingerprint from inbox.effect f where f.digest = e.digest)) limit 1;
     if conflict is not null then
       raise exception 'An effect was requested before with another payload.'
         using errcode = '23505', detail = 'effect ' || conflict;
     end if;
   end if;
   return (
-    select json_agg(json_build_array(replace(e.digest::text, '-', ''), encode(f.fingerprint, 'hex')))
-      from unnest(digests) as e (digest)
+    select json_agg(json_build_array(replace(e.digest::text, '-', ''), encode(substr(
+             case when inbox.same_payload(e.fingerprint, f.fingerprint) then e.fingerprint else f.fingerprint end, 1, 16), 'hex')))
+      from unnest(digests, fingerprints) as e (digest, fingerprint)
       left join lateral (select f.fingerprint from inbox.effect f where f.digest = e.digest offset 0) f on true
      where added is null or e.digest <> all (added));
 end

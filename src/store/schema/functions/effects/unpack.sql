@@ -45,7 +45,7 @@ begin
       conflicts := array(
         select e.digest from unnest(digests, bundle.payloads::text[]) as e (digest, payload)
          cross join lateral (select f.fingerprint from inbox.effect f where f.digest = e.digest offset 0) f
-         where f.fingerprint <> coalesce(substr(sha256(decode(e.payload, 'base64')), 1, 16), ''));
+         where not inbox.same_payload(f.fingerprint, coalesce(substr(sha256(decode(e.payload, 'base64')), 1, 16), '')));
     end if;
     insert into inbox.waiting
       (position, stored_at, digest, queue, slot, tenant, producer, message_id, message_key, message_type, message_time,

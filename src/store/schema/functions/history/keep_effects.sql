@@ -16,7 +16,7 @@ begin
   for e in
     select w.*, case when v.outcome = 'rejected' then 'discarded' else v.outcome end as outcome,
            case when v.outcome = 'rejected' then 'the relay, because its endpoint is gone' else who end as ended_by, keeper.source as keeper,
-           coalesce(w.fingerprint, (select f.fingerprint from inbox.effect f where f.digest = w.digest), '') as print,
+           coalesce(w.fingerprint, (select substr(f.fingerprint, 1, 16) from inbox.effect f where f.digest = w.digest), '') as print,
            (select k.shares_id from inbox.effect_key k where k.digest = w.digest) as shares_id,
            case when v.outcome = 'sent' or is_lost then true
                 else exists (select from inbox.attempt a

@@ -21,7 +21,7 @@ begin
          (select max(p.id + 0) from inbox.quarantine p where p.digest = w.digest and p.position = w.position)
     from unnest(ids, positions, groups, shapes) as v (id, position, name, shape)
    cross join lateral (select w.* from inbox.waiting w where w.position = v.position offset 0) w
-    left join lateral (select f.fingerprint from inbox.effect f where f.digest = w.digest offset 0) f on true
+    left join lateral (select substr(f.fingerprint, 1, 16) as fingerprint from inbox.effect f where f.digest = w.digest offset 0) f on true
     left join lateral (select count(*)::int as attempts, min(a.at) as first_at from inbox.attempt a
                         where a.digest = w.digest and a.position = w.position) tried on true
    order by w.position
