@@ -21,8 +21,14 @@ export default defineConsumer({
   orm: (pool: pg.Pool) => drizzle(pool),
   routes: {
     orders: {
-      source: (route) => rabbitmq({ ...route, client: () => connect(env.AMQP_URL!), queue: env.QUEUE! }),
-      format: formats.rabbitmq({ producer: "shop" }),
+      source: (route) =>
+        rabbitmq({
+          ...route,
+          client: () => connect(env.AMQP_URL!),
+          queue: env.QUEUE!,
+          queueFacts: { type: "classic" },
+        }),
+      format: formats.rabbitmq({ producer: "shop", keyPath: "/id" }),
       handler: byType(
         {
           "order.placed": {

@@ -14,7 +14,13 @@ export default defineConsumer({
   routes: {
     payments: {
       source: (route) =>
-        rabbitmq({ ...route, client, queue: process.env.QUEUE!, key: { header: "account" } }),
+        rabbitmq({
+          ...route,
+          client,
+          queue: process.env.QUEUE!,
+          key: { header: "account" },
+          queueFacts: { type: "classic" },
+        }),
       format: formats.rabbitmq({ producer: "payments" }),
       handler: byType(
         {

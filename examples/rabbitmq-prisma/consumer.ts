@@ -14,8 +14,13 @@ const accounting = defineConsumer({
   routes: {
     payments: {
       source: (route) =>
-        rabbitmq({ ...route, client: () => connect(process.env.AMQP_URL!), queue: process.env.QUEUE! }),
-      format: formats.rabbitmq({ producer: "payments" }),
+        rabbitmq({
+          ...route,
+          client: () => connect(process.env.AMQP_URL!),
+          queue: process.env.QUEUE!,
+          queueFacts: { type: "classic" },
+        }),
+      format: formats.rabbitmq({ producer: "payments", keyPath: "/account" }),
       validate: z.object({ account: z.string(), cents: z.int() }),
       async handler({ data: { account, cents } }, { db }) {
         // Throws if there is no such account. The payment is tried again, and then goes to quarantine.

@@ -10,6 +10,7 @@ import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
 import { checkDefinition, makesPool } from "./check-definition.ts";
 import { recordRetention } from "./clean-without-routes.ts";
+import { checkProducer, defining } from "./check-producer.ts";
 import { consumerOutbox, type ConsumerOutbox } from "./consumer-outbox.ts";
 import { changeRules } from "./definition-rules.ts";
 import type { ConsumerChanges, ConsumerDefinition, GivenDefinition, PoolOption } from "./definition.ts";
@@ -53,8 +54,6 @@ export interface Consumer<
   /** Stops its service, and ends the pool that it has made. A later call opens it again. */
   close(): Promise<void>;
 }
-
-const defining: unique symbol = Symbol.for("transactional-inbox.definition") as never;
 
 interface Insides {
   readonly [opening]: () => Promise<OpenConsumer>;
@@ -147,6 +146,8 @@ interface Session {
 function createConsumer(given: ConsumerDefinition, url: string | undefined): Consumer & Insides {
   const definition = resolveRoutes(given);
   checkDefinition(definition);
+  for (const [name, { source, webhook, format }] of Object.entries(definition.routes))
+    if ((source ?? webhook) !== undefined) checkProducer(definition, name, format);
   let session: Session | undefined;
   let log: Log | undefined;
   const warned = new Set<string>();
@@ -179,7 +180,10 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
   const open = (): Promise<OpenConsumer> => used().open();
   const ownLog = (): Log => (log ??= createLog(definition.logger, definition.payloadKeys !== undefined));
   const routeOf = (name: string): Route =>
-    createRoute(name, async () => (await open()).routes.get(name)!, ownLog);
+    Object.assign(
+      createRoute(name, async () => (await open()).routes.get(name)!, ownLog),
+      { [defining]: definition },
+    );
   const routes = new Map(Object.keys(definition.routes).map((name) => [name, routeOf(name)]));
 
   const consumer: Consumer & Insides = {

@@ -9,6 +9,7 @@ import { aSchema } from "../inbox/handlers/by-type.ts";
 import {
   aFlag,
   aFunction,
+  anyOf,
   anything,
   aText,
   mustBe,
@@ -111,6 +112,7 @@ export const routeRules: OptionRules<AnyRoute> = {
     (webhook: unknown) => !isFunction(webhook),
   ),
   format: anything,
+  keyless: anyOf("parallel"),
   history: anything,
   deadLetters: anything,
   ...routeOverrideRules,

@@ -3,27 +3,32 @@
 import type { Handler } from "../inbox/handler.ts";
 import { shownAs } from "../message/create-message.ts";
 import { decodeJsonValue, isJsonNull } from "../message/formats/json-value.ts";
+import { hasPartitionKey } from "../message/keyless.ts";
 import type { Message } from "../message/message.ts";
 import type { Log } from "../observe/log.ts";
 
 /** Returns a message as the functions of its route get it. */
 export type MessageView = (message: Message) => Message;
 
-/** Returns the view for a route's `decodeJsonValues`. Without that option, it changes nothing, and warns of encoded values. */
+/** Returns the view for a route's `decodeJsonValues`. Without that option, it decodes nothing, and warns of encoded values. */
 export function messageView(route: string, decodeJsonValues: boolean | undefined, log: Log): MessageView {
-  if (decodeJsonValues !== undefined) return decodeJsonValues ? decoded : (message) => message;
+  if (decodeJsonValues !== undefined) return decodeJsonValues ? decoded : plain;
   let hasWarned = false;
   return (message) => {
     const part = hasWarned ? undefined : encodedPart(message);
-    if (part === undefined) return message;
+    if (part === undefined) return plain(message);
     hasWarned = true;
     log.warnOnce(
       `The ${part} of a message on the route ${route} is encoded as JSON, in quotes or inside a schema. ` +
         "Give the route decodeJsonValues: true, so that its handler gets the plain values. If the handler decodes them itself, or has used them in rows or effect ids, set it to false.",
     );
-    return message;
+    return plain(message);
   };
 }
+
+/** A partition's key only keeps the order. The message itself has no key. */
+const plain = (message: Message): Message =>
+  hasPartitionKey(message) ? shownAs(message, { key: undefined }) : message;
 
 /** Returns a handler that gets its messages through a view. */
 export const throughView = (handler: Handler, view: MessageView): Handler =>
@@ -46,7 +51,7 @@ function decoded(message: Message): Message {
   return shownAs(message, {
     producer: decodeJsonValue(producer),
     id: decodeJsonValue(id),
-    key: key && decodeJsonValue(key),
+    key: hasPartitionKey(message) ? undefined : key && decodeJsonValue(key),
     type: type && decodeJsonValue(type),
     headers: Object.fromEntries(
       Object.entries(headers)

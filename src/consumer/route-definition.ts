@@ -100,6 +100,15 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
    * webhook without a sender, and for the built-in sources. `"idempotency-key"` is for requests to your own API.
    */
   readonly format?: FormatChoice | "idempotency-key" | undefined;
+  /**
+   * `"parallel"`: messages from the source that have no key may run at the same time, in any order. Messages with a key still run one at
+   * a time. Default: they run one at a time for each Kafka partition, and a source without keys is refused at the start.
+   *
+   * @remarks
+   * A Pub/Sub subscription with message ordering counts as one partition. While a record without a key is retried, the later ones of its
+   * partition wait. They continue if it goes to quarantine, or if its handler returns `retryIn`.
+   */
+  readonly keyless?: "parallel" | undefined;
   /** The tenant of all its messages. If it differs between messages, give the format `tenantFrom` instead. Default: none. */
   readonly tenant?: string | undefined;
   /**

@@ -4,8 +4,6 @@ import type { Given } from "../inbox/given.ts";
 import type { Source } from "../inbox/source.ts";
 import { changeMessage, withOrigin } from "../message/create-message.ts";
 import type { Format, RawDelivery } from "../message/formats/format.ts";
-import { anyChannel } from "../message/formats/producer.ts";
-import { withFormerIdentity } from "../message/former-identity.ts";
 import { isRejected, type Message, type Received } from "../message/message.ts";
 import { showValue } from "../util/show-value.ts";
 import type { OpenRoute } from "./open-route.ts";
@@ -69,27 +67,6 @@ export function checkSourceTenant(route: OpenRoute, { tenant }: Source): void {
   if (tenant === undefined) throw needsTenant(route, "source");
 }
 
-/**
- * A format without a producer takes the path, topic or queue of each delivery for it. A message from code has none of them. Its copy by
- * webhook is recognized if that came earlier, or comes to this process. So it only warns.
- */
-function noteInferredProducer(route: OpenRoute, message: Message): void {
-  const { producer, id, bytes: body, headers } = message;
-  const { source, webhook } = route.definition;
-  if ((source ?? webhook) === undefined) return;
-  const found = partsOf(route, readByRoute(route, { body, headers, channel: anyChannel }));
-  // `route.fetch` answers at any path, so each path may be right.
-  if (found.producer !== anyChannel || (webhook !== undefined && producer.startsWith("/"))) return;
-  const isByPath = webhook !== undefined && webhook.receiver === undefined;
-  route.log.warnOnce(
-    `The format of the route ${route.name} names no producer, so a delivery has its ${isByPath ? `path, such as ${showValue(route.path)},` : "topic or queue"} as the producer. ` +
-      "A message from code with another producer may be applied a second time. Give that same producer to the format and to the message.",
-  );
-  if (!isByPath || found.id !== id) return;
-  withFormerIdentity(message, { producer: route.path! });
-  if (route.producers.length === 1) route.producers.push(producer);
-}
-
 /** Makes a message from your code the same as its copy from the route's source. Throws `invalid-option` if it contradicts the route. */
 export function forRoute(route: OpenRoute, given: Given): Received {
   const message = receive(given);
@@ -114,7 +91,5 @@ export function forRoute(route: OpenRoute, given: Given): Received {
       throw invalidOption(
         `The route ${route.name} gives this message the ${part} ${showValue(found[part])}, but it has ${showValue(identity[part])}. Its copies would not be recognized.`,
       );
-  const own = withOrigin(changeMessage(message, { ...identity, key, type, time }), message.origin);
-  if (found.producer === undefined && !isRejected(own)) noteInferredProducer(route, own);
-  return own;
+  return withOrigin(changeMessage(message, { ...identity, key, type, time }), message.origin);
 }

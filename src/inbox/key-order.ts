@@ -1,4 +1,5 @@
 import { notesOf } from "../message/create-message.ts";
+import { hasPartitionKey } from "../message/keyless.ts";
 import type { Batch, Item } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
 import type { InboxSettings, Order } from "./options.ts";
@@ -37,6 +38,7 @@ export const parksKey = ({ keeper, settings }: LaneContext, item: Item): boolean
   (keeper !== undefined || notesOf(item.message)?.sentInOrder === true) &&
   settings.order === "park-key" &&
   !isPassedInQuarantine(item) &&
+  !hasPartitionKey(item.message) &&
   item.message.key !== undefined;
 
 /** What happens to later messages with the item's key if this one fails. */

@@ -1,4 +1,5 @@
 import { notesOf, withKey } from "../message/create-message.ts";
+import { keyOfPartition } from "../message/keyless.ts";
 import type { Message } from "../message/message.ts";
 import { createItem, type Item, type ItemOrigin } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
@@ -25,13 +26,26 @@ type Arrival = Omit<ItemOrigin, "source"> & { readonly source?: string | undefin
 
 /** Makes an item of a message that has just arrived. */
 export function newItem(
-  { identify, settings: { protect, log } }: LaneContext,
+  { identify, settings: { protect, log, route } }: LaneContext,
   message: Message,
   origin: ItemOrigin,
 ): Item {
   const warning = notesOf(message)?.warning;
   if (warning !== undefined) log.warnOnce(warning);
   const claim = identify(message, origin.delivery?.brokerTime);
+  const partition = message.key === undefined ? origin.delivery?.partition : undefined;
+  // Offsets and versions keep their own order.
+  if (
+    partition !== undefined &&
+    !route.keyless &&
+    protect.kind !== "offsets" &&
+    protect.kind !== "versions"
+  ) {
+    log.warnOnce(
+      `Messages of the route ${route.name} have no key, so they run one at a time for each partition. If they may run at the same time, add this to the route: keyless: "parallel".`,
+    );
+    message = withKey(message, keyOfPartition(partition));
+  }
   if (protect.kind === "ids" || protect.kind === "offsets") return createItem(message, claim, origin);
   // `late` protects from ids that were deleted. Here, nothing depends on them.
   return createItem(keyed(protect, message), { ...claim, sentAt: undefined }, origin);

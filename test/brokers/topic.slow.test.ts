@@ -78,7 +78,7 @@ test("ignoring a message whose type is the name of its queue is logged", async (
   await at.publish(body);
   const orders: RouteDefinition<unknown, unknown, Record<string, unknown>> = {
     source: (route) => rabbitmq({ ...route, client: clientOf(at.url), queue: at.queue }),
-    format: formats.json({ producer: "shop", idPath: "/id", typeFrom: "topic" }),
+    format: formats.json({ producer: "shop", idPath: "/id", keyPath: "/order", typeFrom: "topic" }),
     handler: byType({ "order.paid": () => [] }, { others: "ignore" }),
   };
   await open({ orders }, { logger }).start(quietly);

@@ -162,9 +162,10 @@ for (const [name, definition, text] of mistakes)
 test("the start refuses what the import could not see, and ends the pool", async (t) => {
   const { options, url } = await shop(t);
   const format = formats.rabbitmq({ producer: "shop" });
-  const queue = { client: unused, queue: "orders" };
+  const queue = { client: unused, queue: "orders", queueFacts: { type: "classic" } } as const;
   const reading = {
     format,
+    keyless: "parallel",
     handler,
     source: (route: object) => rabbitmq({ ...queue, identity: format, ...route }),
   };

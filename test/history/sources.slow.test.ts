@@ -118,6 +118,7 @@ test("a correction from the history gets what came from NATS, with its origin", 
     orders: {
       ...route,
       format: formats.nats({ producer: "payments" }),
+      keyless: "parallel",
       source: (own) => nats({ ...own, jetstream, stream, consumer: durable }),
       handler: (message: Message, context: Parameters<MessageHandler>[1]) => (
         first.push(message),

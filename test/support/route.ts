@@ -38,7 +38,7 @@ export interface TestRouteOptions extends Omit<InboxOptions, "payloadSchema" | "
 export class TestRoute<Data = unknown, Db = unknown> {
   readonly consumer: string;
   readonly name: string;
-  readonly #definition: OfRoute;
+  readonly #definition: OfRoute & Pick<AnyRoute, "keyless">;
   readonly #parts: RouteParts;
   readonly #opened = new Map<object, OpenRoute>();
   #last: OpenRoute | undefined;
@@ -49,7 +49,17 @@ export class TestRoute<Data = unknown, Db = unknown> {
     const log = createLog(inbox.logger, homeStore(inbox.store).sealer.seals);
     this.consumer = inbox.consumer;
     this.name = name;
-    this.#definition = { validate, transactions, formerNames, format, tenant, webhook, ignore, history };
+    this.#definition = {
+      validate,
+      transactions,
+      formerNames,
+      format,
+      tenant,
+      webhook,
+      ignore,
+      history,
+      keyless: "parallel",
+    };
     const names = namesOf(name, { ...this.#definition, handler: nothing });
     this.#parts = {
       inbox: { ...inbox, ...{ [tuning]: limits } },

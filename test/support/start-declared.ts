@@ -46,6 +46,7 @@ export async function startDeclared(consumer: OneHandler): Promise<Started> {
       main: {
         handler,
         transactions,
+        keyless: "parallel",
         mode,
         maxInHand,
         maxInHandBytes,

@@ -167,7 +167,7 @@ test("the X-Ray trace of an SQS message is where OpenTelemetry's propagator look
     schema,
     routes: {
       payments: {
-        format: formats.sqs({ producer: "shop" }),
+        format: formats.sqs({ producer: "shop", idFrom: "broker" }),
         handler: ({ headers }) => void seen.push(headers["x-amzn-trace-id"]),
       },
     },

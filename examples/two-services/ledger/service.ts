@@ -16,9 +16,16 @@ const ledger = defineConsumer({
       // The prefetch is a fixed number: changing it would make the next consumer of the queue the active one.
       // Without a broker, the orders' relay writes the messages into this database.
       source: AMQP_URL
-        ? (route) => rabbitmq({ ...route, client: () => connect(AMQP_URL), queue: QUEUE!, prefetch: 100 })
+        ? (route) =>
+            rabbitmq({
+              ...route,
+              client: () => connect(AMQP_URL),
+              queue: QUEUE!,
+              prefetch: 100,
+              queueFacts: { type: "quorum", deliveryLimit: "unlimited" },
+            })
         : undefined,
-      format: formats.rabbitmq({ producer: "orders" }),
+      format: formats.rabbitmq({ producer: "orders", keyPath: "/customer" }),
       // The message's id, the entry, the balance and the request for a receipt are committed together. The handler does not
       // have to think about duplicates.
       async handler(message, { tx, outbox }) {

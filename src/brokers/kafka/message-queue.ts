@@ -140,6 +140,7 @@ export class MessageQueue {
       received,
       redelivered,
       brokerTime,
+      partition: received.key === undefined ? `${partition.topic}/${partition.partition}` : undefined,
       ...(cursor && { position: { ...cursor.position, record: { offset: entry.offset, previous } } }),
     };
     this.#inHand.set(delivery, message);

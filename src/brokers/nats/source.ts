@@ -42,6 +42,7 @@ export function nats(options: NatsOptions): NatsSource {
     name: `nats:${settings.stream}/${settings.consumer}`,
     format: settings.format,
     tenant: options.tenant,
+    lacksKeys: () => options.key === undefined,
     async start(intake) {
       const consumer = await findConsumer(settings, intake);
       const isQueue = await reportKept(settings.jetstream, settings.stream, intake);

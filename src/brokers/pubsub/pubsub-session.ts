@@ -168,6 +168,7 @@ export class PubsubSession {
     const brokerTime = millisecondsIn(publishTime);
     const redelivered = deliveryAttempt ? deliveryAttempt > 1 : this.#hasJustStarted();
     const uncounted = !deliveryAttempt;
+    const partition = subscription?.enableMessageOrdering ? channel : undefined;
     if (orderingKey && subscription !== undefined && !subscription.enableMessageOrdering)
       intake.warn(unordered);
     return {
@@ -175,7 +176,7 @@ export class PubsubSession {
       handle: ackId!,
       group: orderingKey || undefined,
       bytes: body.length,
-      deliveries: received.map((one) => ({ received: one, redelivered, uncounted, brokerTime })),
+      deliveries: received.map((one) => ({ received: one, redelivered, uncounted, brokerTime, partition })),
       visibleAt: performance.now() + this.#deadlineMs,
       open: received.length,
       ending: { kind: "ack" },

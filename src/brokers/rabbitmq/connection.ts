@@ -47,6 +47,11 @@ export class RabbitmqConnection {
     return this.#version;
   }
 
+  /** Connects, unless it is connected already. */
+  async ready(): Promise<void> {
+    await (this.#current ??= this.#connect());
+  }
+
   /**
    * Opens a channel. `lost` is called once if the channel closes unexpectedly. If no channel can be opened, the connection
    * is closed, and the next call makes a new one.

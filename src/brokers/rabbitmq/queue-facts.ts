@@ -73,38 +73,35 @@ function limitInForce({ deliveryLimit, settings }: QueueDescription): QueueFacts
   return limits.length === 0 ? "unlimited" : Math.min(...limits);
 }
 
-/** Returns what the user should know before messages are taken from this queue. `version` is the broker's. */
-export function queueWarnings(
-  facts: QueueFacts,
-  handlerTimeoutMs: number,
-  version: string | undefined,
-): readonly string[] {
-  const warnings: string[] = [];
-  if (facts.type === undefined) {
-    warnings.push(
-      "It is not known whether the broker drops messages of this queue. AMQP does not tell the type of a queue, its delivery " +
-        "limit or its dead-letter exchange. By default, RabbitMQ 4 drops a message of a quorum queue after 20 returns, even if " +
-        "it was only prefetched. Set the option management to have this checked, or queueFacts if you know the answer.",
-    );
-  }
-  const limit = deliveryLimitOf(facts, version);
-  const isDropped = facts.deadLetterExchange === undefined || facts.deadLetterExchange === "none";
-  if (limit !== undefined && isDropped) {
-    warnings.push(
-      `The broker will DROP messages. This quorum queue has a delivery limit of ${limit} and no dead-letter exchange, and each ` +
-        "lost connection counts as a delivery of every prefetched message. Set a dead-letter exchange or a higher delivery limit " +
-        "with a policy, or run the inbox in store-first mode.",
-    );
-  }
+/** Says why the broker may drop messages of this queue, and what to add. `undefined` if it does not. `version` is the broker's. */
+export function dropRefusal(facts: QueueFacts, version: string | undefined): string | undefined {
+  const hasDefaultLimit = Number.parseInt(version ?? "", 10) >= 4;
+  const {
+    type,
+    deliveryLimit: limit = hasDefaultLimit ? defaultDeliveryLimit : -1,
+    deadLetterExchange = "none",
+  } = facts;
+  if (type === "classic" || limit === "unlimited" || limit < 0 || deadLetterExchange !== "none")
+    return undefined;
+  const advice =
+    type === undefined
+      ? 'AMQP does not tell whether this is such a queue. Give the source management, or say what you know, such as queueFacts: { type: "classic" }.'
+      : 'Give the queue a dead-letter exchange, or a policy with a delivery-limit of -1. Without management, state that too, as in queueFacts: { type: "quorum", deliveryLimit: "unlimited" }.';
+  return (
+    `A quorum queue without a dead-letter exchange drops a message after ${limit} deliveries, and each lost connection counts as a ` +
+    `delivery of every prefetched message. ${advice} To accept the loss, add this to the source: allowDrops: true.`
+  );
+}
+
+/** Returns a warning if a handler may take longer than the broker waits. */
+export function timeoutWarning(facts: QueueFacts, handlerTimeoutMs: number): string | undefined {
   const timeoutMs = facts.acknowledgementTimeoutMs ?? defaultAcknowledgementTimeoutMs;
-  if (handlerTimeoutMs >= timeoutMs) {
-    warnings.push(
-      `A handler may take ${handlerTimeoutMs} ms, but after ${timeoutMs} ms without an acknowledgement the broker closes the ` +
-        "channel and delivers the message again, while the handler still runs. Lower handlerTimeoutMs, raise the broker's " +
-        "consumer_timeout, or run the inbox in store-first mode.",
-    );
-  }
-  return warnings;
+  if (handlerTimeoutMs < timeoutMs) return undefined;
+  return (
+    `A handler may take ${handlerTimeoutMs} ms, but after ${timeoutMs} ms without an acknowledgement the broker closes the ` +
+    "channel and delivers the message again, while the handler still runs. Lower handlerTimeoutMs, raise the broker's " +
+    "consumer_timeout, or run the inbox in store-first mode."
+  );
 }
 
 /** Whether a message that was returned so often is far from the queue's delivery limit. An unknown limit is taken to be the default. */
@@ -113,14 +110,4 @@ export function isFarFromLimit(
   returns: number,
 ): boolean {
   return deliveryLimit === "unlimited" || deliveryLimit < 0 || returns < deliveryLimit / 2;
-}
-
-/** Returns after how many returns the broker removes a message, or `undefined` if there is no limit. */
-function deliveryLimitOf(
-  { type, deliveryLimit }: QueueFacts,
-  version: string | undefined,
-): number | undefined {
-  if (type !== "quorum" || deliveryLimit === "unlimited") return undefined;
-  if (deliveryLimit !== undefined) return deliveryLimit < 0 ? undefined : deliveryLimit;
-  return Number.parseInt(version ?? "", 10) >= 4 ? defaultDeliveryLimit : undefined;
 }

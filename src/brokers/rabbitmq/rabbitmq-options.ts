@@ -40,10 +40,12 @@ export interface RabbitmqOptions extends RouteOptions {
    * messages. Default: adapts to the size and speed of messages.
    */
   readonly prefetch?: number | undefined;
-  /** The management API, to check at the start whether the broker would drop messages. Default: not checked. */
+  /** The management API, to check at the start whether the broker would drop messages. RabbitMQ 4 needs this or `queueFacts`. */
   readonly management?: Management | undefined;
   /** What you know about the queue. It takes precedence over what the management API says. */
   readonly queueFacts?: QueueFacts | undefined;
+  /** Whether to read a queue that may drop messages at its delivery limit. Default false: the source refuses to start. */
+  readonly allowDrops?: boolean | undefined;
 }
 
 /** Times that only tests change. */
@@ -85,6 +87,7 @@ const rules: OptionRules<RabbitmqOptions> = {
   key: aKeyOption("routing-key"),
   prefetch: aWholeNumber(1, 65_535),
   management: aManagement,
+  allowDrops: aFlag,
   queueFacts: anObjectWith<QueueFacts>({
     type: anyOf("classic", "quorum", "stream"),
     deliveryLimit: mustBe(

@@ -7,7 +7,7 @@ import { DelayedEntries } from "../delayed-entries.ts";
 import { DeliveryQueue } from "../delivery-queue.ts";
 import type { ItemReader } from "../../message/formats/read-items.ts";
 import type { AckTracker, UnackedMessage } from "./ack-tracker.ts";
-import { RabbitmqConnection } from "./connection.ts";
+import type { RabbitmqConnection } from "./connection.ts";
 import {
   deadSince,
   hasStreamOffset,
@@ -21,7 +21,7 @@ import { windowFor, type PrefetchWindow } from "./prefetch-window.ts";
 import {
   defaultAcknowledgementTimeoutMs,
   isFarFromLimit,
-  queueWarnings,
+  timeoutWarning,
   type QueueFacts,
 } from "./queue-facts.ts";
 import { QueueProbe } from "./queue-probe.ts";
@@ -40,6 +40,7 @@ interface Part {
 
 export interface SessionParts {
   readonly settings: RabbitmqSettings;
+  readonly connection: RabbitmqConnection;
   readonly facts: QueueFacts;
   readonly items: ItemReader;
   readonly intake: Intake;
@@ -82,15 +83,12 @@ export class RabbitmqSession {
 
   constructor(parts: SessionParts) {
     const { settings, facts, intake } = parts;
-    const { client, answerTimeoutMs } = settings;
     this.#parts = parts;
     this.#ackTimeoutMs = facts.acknowledgementTimeoutMs ?? defaultAcknowledgementTimeoutMs;
     this.#returnsInOneStep =
       facts.type !== "classic" || (facts.singleActiveConsumer ?? settings.prefetch !== undefined);
     this.#window = windowFor(settings, facts, intake);
-    this.#connection = new RabbitmqConnection(client, answerTimeoutMs, (reason) =>
-      intake.warn(blockedText(reason)),
-    );
+    this.#connection = parts.connection;
     this.#probe = new QueueProbe(this.#connection, settings.queue, facts);
     this.#subscription = this.#newSubscription();
     this.#queue = new DeliveryQueue(intake);
@@ -106,8 +104,8 @@ export class RabbitmqSession {
       const text = `Cannot take messages from the queue ${settings.queue}: ${errorToLog(error)}`;
       throw new InboxError("source-failed", text, { cause: error });
     }
-    const warnings = queueWarnings(facts, intake.facts.handlerTimeoutMs, this.#connection.version);
-    for (const text of warnings) intake.warn(text);
+    const warning = timeoutWarning(facts, intake.facts.handlerTimeoutMs);
+    if (warning !== undefined) intake.warn(warning);
   }
 
   settle(settlements: readonly (readonly [Delivery, Settlement])[]): void {
@@ -338,10 +336,6 @@ export const streamRefused = (queue: string): InboxError =>
     "source-failed",
     `${queue} is a stream. Streams ignore acknowledgements, so the inbox cannot take messages from one.`,
   );
-
-const blockedText = (reason: string): string =>
-  `The broker blocks this connection (${reason}). If your code also publishes on it, acknowledgements may be delayed: ` +
-  "use a separate connection for the source.";
 
 const earlyRetryText = (ackTimeoutMs: number): string =>
   `A retry is due later than the broker waits for an acknowledgement (${ackTimeoutMs} ms). The message goes back to the queue ` +

@@ -1,7 +1,9 @@
-import type { Source } from "../../inbox/source.ts";
+import { ignore, invalidOption } from "../../errors.ts";
+import type { Intake, Source } from "../../inbox/source.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
 import { createItemReader } from "../../message/formats/read-items.ts";
-import { findQueueFacts } from "./queue-facts.ts";
+import { RabbitmqConnection } from "./connection.ts";
+import { dropRefusal, findQueueFacts, type QueueFacts } from "./queue-facts.ts";
 import { RabbitmqSession, streamRefused } from "./rabbitmq-session.ts";
 import { rabbitmqSettings, type RabbitmqOptions } from "./rabbitmq-options.ts";
 
@@ -30,7 +32,7 @@ export interface RabbitmqSource extends Source {
 
 /**
  * Takes messages from one RabbitMQ queue with `amqplib`, and connects again whenever the channel or the connection is lost.
- * Throws `invalid-option`. `start` rejects with `source-failed` if the broker cannot be reached or the queue does not exist.
+ * Throws `invalid-option`, also at the start if the queue may drop messages. `start` rejects with `source-failed` if the broker cannot be reached or the queue does not exist.
  *
  * @remarks
  * What the source does during a pause depends on the broker and the queue:
@@ -46,26 +48,52 @@ export function rabbitmq(options: RabbitmqOptions): RabbitmqSource {
   const items = createItemReader(settings.format);
   noteSystem(settings.queue, "rabbitmq");
   let session: RabbitmqSession | undefined;
+  let warn: Intake["warn"] = ignore;
+  let checked: QueueFacts | undefined;
+  const connection = new RabbitmqConnection(settings.client, settings.answerTimeoutMs, (reason) =>
+    warn(blockedText(reason)),
+  );
+
+  /** Runs again in `start`, because the broker may not have answered the first time. */
+  async function check(given: Intake["warn"]): Promise<void> {
+    warn = given;
+    checked ??= await findQueueFacts(queue, settings, warn);
+    if (checked.type === "stream" || options.allowDrops === true || dropRefusal(checked, "4") === undefined)
+      return;
+    // The session reports a broker that cannot be reached.
+    await connection.ready().catch(ignore);
+    const refusal = dropRefusal(checked, connection.version);
+    if (refusal === undefined) return;
+    await connection.close();
+    throw invalidOption(`The queue ${queue} may lose messages. ${refusal}`);
+  }
 
   return {
     name: `rabbitmq:${queue}`,
     format: settings.format,
     tenant: options.tenant,
+    lacksKeys: () => options.key === undefined,
+    check,
     async start(intake) {
-      const facts = await findQueueFacts(queue, settings, intake.warn);
+      await check(intake.warn);
+      const facts = checked!;
       if (facts.type === "stream") throw streamRefused(queue);
-      session = new RabbitmqSession({ settings, facts, items, intake });
+      session = new RabbitmqSession({ settings, connection, facts, items, intake });
       await session.start();
     },
     settle: async (settlements) => session?.settle(settlements),
     pause: async () => session?.pause(),
     resume: async () => session?.resume(),
     stop: async () => session?.stop(),
-    close: async () => session?.close(),
+    close: () => (session ?? connection).close(),
     lag: async () => session?.lag(),
     progress: () => ({ ...(session?.progress() ?? nothingInHand), ignored: items.ignored() }),
   };
 }
+
+const blockedText = (reason: string): string =>
+  `The broker blocks this connection (${reason}). If your code also publishes on it, acknowledgements may be delayed: ` +
+  "use a separate connection for the source.";
 
 const nothingInHand = {
   unsettled: 0,

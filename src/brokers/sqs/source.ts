@@ -28,8 +28,7 @@ const fewDeliveries = 10;
  *
  * If the AWS SDK throws, the inbox logs only the error's name, because the error's text can contain a signed request.
  *
- * A message whose id is only SQS's own `MessageId` gets the header `inbox-id-rule: transport-only`, and the source logs
- * a warning.
+ * A message whose id is only SQS's own `MessageId` gets the header `inbox-id-rule: transport-only`.
  */
 export function sqs(options: SqsSourceOptions): SqsSource {
   const { now } = tuned(options, { now: () => performance.now() });
@@ -43,6 +42,7 @@ export function sqs(options: SqsSourceOptions): SqsSource {
     name,
     format: alsoInsideSns(settings.format),
     tenant: options.tenant,
+    lacksKeys: () => !settings.fifo,
     async start(intake) {
       api = await connectSqs(settings.client, settings.queueUrl);
       const attributes = await findAttributes(api, name, intake.warn);

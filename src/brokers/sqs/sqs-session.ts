@@ -1,7 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { InboxError } from "../../errors.ts";
 import type { Delivery, Intake, Settlement } from "../../inbox/source.ts";
-import { isRejected } from "../../message/message.ts";
 import type { ItemReader } from "../../message/formats/read-items.ts";
 import { GroupOrder } from "../group-order.ts";
 import { MessagesInHand } from "../messages-in-hand.ts";
@@ -192,7 +191,6 @@ export class SqsSession {
       void this.#settler.delete([receipt]);
       return [];
     }
-    if (received.some((one) => !isRejected(one) && one.id === receipt.messageId)) intake.warn(transportOnly);
     if (settings.fifo && raw.Attributes === undefined) intake.warn(oldClient);
     const redelivered = wasReceivedBefore(raw);
     const brokerTime = sentTimestamp(raw);
@@ -255,8 +253,3 @@ export class SqsSession {
 const oldClient =
   "SQS sent a message without its system attributes, so the order of a FIFO queue is not kept. Old clients do not ask for them. " +
   "Use @aws-sdk/client-sqs 3.700 or later.";
-
-const transportOnly =
-  "the ids of messages are their SQS MessageIds, which are transport-only: a message that is published again, or redriven from a " +
-  'dead-letter queue, is a new one. Give the route format: formats.sqs({ idPath: "/eventId", producer: "shop" }). ' +
-  "Without a route, that is the option identity";

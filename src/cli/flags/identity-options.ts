@@ -78,11 +78,9 @@ async function loadDecoder(command: Command): Promise<void> {
   command.setOptionValue("decode", decode);
 }
 
-/** Whether `--producer` must be given. With `--identity` or `--id-header`, the topic, queue or file stands in, with a warning. */
-export const lacksProducer = (
-  name: IdentityName,
-  { producer, identity, idHeader, routeFormat }: IdentityOptions,
-): boolean => (routeFormat ?? producer ?? identity ?? idHeader) === undefined && needsProducer(name);
+/** Whether `--producer` must be given. */
+export const lacksProducer = (name: IdentityName, { producer, routeFormat }: IdentityOptions): boolean =>
+  (routeFormat ?? producer) === undefined && needsProducer(name);
 
 export const producerMissing =
   "The messages do not say who produced them: give --producer NAME. It is part of every identity, so give the same name " +
@@ -153,6 +151,7 @@ export function makeFormat(name: IdentityName, options: IdentityOptions): Format
   const values = used.map((flag) => [flag, flag.endsWith("Path") ? asPointer(options[flag]) : options[flag]]);
   const standIn = options.usualProducer ?? (lacksProducer(name, options) ? "?" : undefined);
   if (options.producer === undefined && needsProducer(name)) values.push(["producer", standIn]);
+  if (name === "sqs" && options.idPath === undefined) values.push(["idFrom", "broker"]);
   const { tenantPath: path, tenantHeader: header, ...rest } = Object.fromEntries(values) as IdentityOptions;
   if (path !== undefined && header !== undefined)
     throw new UsageError("Give either --tenant-path or --tenant-header.");

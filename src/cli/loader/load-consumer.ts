@@ -1,4 +1,5 @@
 import { makesPool, type AnyRoute } from "../../consumer/check-definition.ts";
+import { checkProducer } from "../../consumer/check-producer.ts";
 import {
   definitionOf,
   isConsumer,
@@ -63,6 +64,7 @@ export class DeclaredModule {
       );
     if (format === undefined || format === "idempotency-key")
       throw new UsageError(`The route ${name} has no format that says where a message has its id.`);
+    checkProducer(this.definition, name, format);
     // Only the request told the tenant of such a message.
     if (webhook?.principal === undefined) this.agree("--tenant", options.tenant, tenant);
     else if (options.tenant === undefined && storesIds)

@@ -4,6 +4,7 @@ import { showValue } from "../../util/show-value.ts";
 import { requestHeader } from "../../message/stored-webhook.ts";
 import { checkEffect } from "../../outbox/check-effect.ts";
 import type { DeadLetter } from "../../store/quarantine/request-letter.ts";
+import { hasPartitionKey } from "../../message/keyless.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { classifyError } from "./classify-error.ts";
@@ -31,7 +32,7 @@ export function deadLetterOf({ settings }: LaneContext, item: Item, code: string
         "dead-letter-entry": entry,
         "dead-letter-id": id,
         "dead-letter-producer": producer,
-        ...(message.key !== undefined && { "dead-letter-key": message.key }),
+        ...(message.key !== undefined && !hasPartitionKey(message) && { "dead-letter-key": message.key }),
       };
       // An erasure finds a message's effects by its digest. The zero keeps this id apart from those that a handler's effects get.
       const name = { destination, tenant, id: `${digest}-0${entry}` };

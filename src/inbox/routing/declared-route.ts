@@ -14,6 +14,8 @@ export interface DeclaredRoute {
   readonly log: Log;
   /** Whether the consumer has other routes, whose messages may be next in the line of a key. */
   readonly hasNeighbours: boolean;
+  /** The route's option of this name. */
+  readonly keyless?: "parallel" | undefined;
   readonly takesWebhooks?: boolean;
   /** Whether a route with `ids()` has the same sender, and so may get the same events. */
   readonly sharesIds?: boolean;

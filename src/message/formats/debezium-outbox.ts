@@ -38,6 +38,7 @@ export function debeziumOutbox(options: DebeziumOutboxOptions = {}): Format {
   };
   return withParts(options, {
     name: "debezium-outbox",
+    lacksProducer: options.producer === undefined,
     read(delivery) {
       if (isHeartbeat(delivery)) return ignored("a Debezium heartbeat");
       const producer = producerOf(delivery.channel);

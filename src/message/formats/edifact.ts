@@ -58,6 +58,7 @@ export function edifact(options: EdifactOptions = {}): Format {
   });
   const format: Format = {
     name: "edifact",
+    findsKey: true,
     settings: JSON.stringify([options.period ?? "ever", options.test ?? "ignore"]),
     read(delivery, maxMessages) {
       const items = collectItems(delivery, readAll(partsOf(delivery), options), maxMessages);

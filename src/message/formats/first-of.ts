@@ -18,6 +18,8 @@ export function firstOf(...given: readonly Format[]): Format {
     identityHeaders: formats.flatMap((format) => format.identityHeaders ?? []),
     idTokens: first.idTokens,
     ...(formats.some(({ findsTenant }) => findsTenant) && { findsTenant: true }),
+    findsKey: formats.every(({ findsKey }) => findsKey),
+    lacksProducer: formats.some(({ lacksProducer }) => lacksProducer),
     read: (delivery, maxMessages) => readFirst(formats, delivery, maxMessages),
   };
 }

@@ -79,6 +79,10 @@ export interface Format {
   readonly settings?: string | undefined;
   /** Whether it reads the tenant from each message, as with `tenantFrom`. */
   readonly findsTenant?: boolean | undefined;
+  /** Whether it reads a key from each message, as with `keyPath`. A key that only some brokers or messages have does not count. */
+  readonly findsKey?: boolean | undefined;
+  /** Whether its messages name no producer, and its options name none either. Then it can only read messages from your own code. */
+  readonly lacksProducer?: boolean | undefined;
   /** Finds the type of a message that was stored without one, in its payload and headers. */
   typeOf?(stored: Pick<Message, "bytes" | "headers">): string | undefined;
   /** A delivery with more than `maxMessages` (default 10,000) is rejected as a whole (`too-large`). */

@@ -58,7 +58,7 @@ const withoutProducer = [
   "sqs",
 ] as const satisfies readonly FormatName[];
 
-type NeedsOptions = "header" | "json";
+type NeedsOptions = "header" | "json" | "sqs";
 
 /** Whether a format needs the option `producer`. */
 export const needsProducer = (name: FormatName | DocumentFormatName): boolean =>

@@ -37,6 +37,7 @@ export function header(options: HeaderOptions): Format {
   };
   const format: Format = {
     name: "header",
+    lacksProducer: options.producer === undefined,
     settings: JSON.stringify([options.producer, idRule, options.tenantFrom ?? tenantHeader]),
     identityHeaders: [idHeader],
     read(delivery) {

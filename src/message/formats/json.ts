@@ -54,6 +54,7 @@ export function json(options: JsonOptions): Format {
   let lastRead: JsonDocument | string = "";
   const format: Format = {
     name: "json",
+    lacksProducer: (options.producer ?? producerPath) === undefined,
     settings: JSON.stringify([
       options.producer,
       producerPath,

@@ -120,6 +120,7 @@ export function withParts(
       readAsync: async (delivery, most) => place(await readAsync(delivery, most), delivery),
     }),
     ...(tenant && { findsTenant: true }),
+    ...(key && { findsKey: true }),
     ...(type && {
       typeOf: (stored) => textOf(type.text({ ...contentOf(stored), document: () => parsePayload(stored) })),
     }),

@@ -1,6 +1,6 @@
 import { invalidOption } from "../../errors.ts";
 import { checkIdentity } from "../check-message.ts";
-import { printable, showValue } from "../../util/show-value.ts";
+import { showValue } from "../../util/show-value.ts";
 import { refuseInvisible } from "../check-name.ts";
 import { anything, checkOptions, type OptionRules } from "../../util/options/option-rules.ts";
 import { partRules, type PartOptions } from "./parts.ts";
@@ -23,10 +23,14 @@ export interface ProducerOption extends PartOptions {
 /** `RequiredProducer` as formats take it. */
 export interface NamedProducer {
   /**
-   * The application that chose the ids, such as `"shop"`. It is part of every identity, so never change it. Without it, the
-   * topic or queue is the producer, with a warning: a copy that comes through another one is applied again.
+   * The application that chose the ids, such as `"shop"`. It is part of every identity, so never change it. Required, unless all
+   * messages come from your own code. If each topic, queue or path has its own producer, give a function that names it.
+   *
+   * @remarks
+   * The function gets the Kafka topic, NATS subject, queue, subscription, webhook path or file name. With `sqs`, it gets the topic's ARN
+   * for a notification of SNS. If it throws or returns nothing, the message goes to quarantine.
    */
-  readonly producer?: string | undefined;
+  readonly producer?: string | ((channel: string) => string | undefined) | undefined;
 }
 
 /** For a format that takes `producer`. `producerReader` checks its value. */
@@ -35,39 +39,31 @@ export const producerRules: OptionRules<ProducerOption> = { ...partRules, produc
 /** Checks the options of a format for webhooks. Throws `invalid-option`. */
 export function checkProducerOption(format: string, options: ProducerOption): void {
   checkOptions(`${format}: `, options, producerRules);
-  producerReader({ producer: options.producer ?? undefined });
+  checkName(options.producer ?? undefined);
 }
 
-/** Stands for a delivery's path, topic or queue, to find out whether a format takes that as the producer. */
-export const anyChannel = "(any channel)";
-
-// A wildcard may match any number of subjects.
-const maxWarnings = 10;
-
-/** Returns a function that names the producer of a delivery from its topic or queue. Throws `invalid-option`. */
-export function producerReader(
-  options: NamedProducer | undefined,
-): (channel: string | undefined) => string | undefined {
-  const producer = options?.producer;
+function checkName(producer: string | undefined): void {
   refuseInvisible("producer", producer);
-  if (producer !== undefined) {
-    if (checkIdentity({ id: "id", producer }) === undefined) return () => producer;
-    throw invalidOption(
-      `producer must name the application that chose the ids, such as producer: "shop"; got ${showValue(producer)}.`,
-    );
+  if (producer === undefined || checkIdentity({ id: "id", producer }) === undefined) return;
+  throw invalidOption(
+    `producer must name the application that chose the ids, such as producer: "shop"; got ${showValue(producer)}.`,
+  );
+}
+
+/** Returns a function that names the producer of a delivery. A message from code has no channel. Throws `invalid-option`. */
+export function producerReader({
+  producer,
+}: NamedProducer): (channel: string | undefined) => string | undefined {
+  if (typeof producer !== "function") {
+    checkName(producer);
+    return () => producer;
   }
-  const warned = new Set<string>([anyChannel]);
   return (channel) => {
-    if (channel === undefined || warned.size > maxWarnings || warned.has(channel)) return channel;
-    warned.add(channel);
-    // Not shortened, because users copy it.
-    const name = printable(JSON.stringify(channel));
-    process.emitWarning(
-      `The option producer is missing, so the producer is ${name}, where the message came from. A copy that comes through ` +
-        `another topic or queue is applied again. To keep the stored ids, give producer: ${name}, with one source for each ` +
-        "such name. Any other name makes all stored ids new.",
-      { code: "INBOX_DEFAULT_PRODUCER" },
-    );
-    return channel;
+    try {
+      return channel === undefined ? undefined : producer(channel);
+    } catch {
+      // A format never throws. The message is rejected because it has no producer.
+      return undefined;
+    }
   };
 }

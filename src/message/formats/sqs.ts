@@ -1,3 +1,4 @@
+import { invalidOption } from "../../errors.ts";
 import { parsePointer } from "../json-pointer.ts";
 import { readJson } from "../json-document.ts";
 import { parseRfc3339 } from "../rfc3339.ts";
@@ -14,14 +15,19 @@ import { snsHeaders, snsNotification } from "./sns-envelope.ts";
 import { sqsGroup } from "./sqs-fields.ts";
 import { withParts, type PartOptions } from "./parts.ts";
 import { propertyText } from "../property.ts";
-import { anything, checkOptions } from "../../util/options/option-rules.ts";
+import { anyOf, anything, checkOptions } from "../../util/options/option-rules.ts";
 
 export interface SqsOptions extends NamedProducer, PartOptions {
   /**
    * The JSON pointer to the event's id in the message, such as `/eventId`. Only this id protects you if the producer sends an
-   * event twice. Default: the id of a CloudEvent in binary mode, else the SNS MessageId, else the SQS MessageId.
+   * event twice. Give either this or `idFrom`.
    */
   readonly idPath?: string | undefined;
+  /**
+   * `"broker"`: use the id of a CloudEvent in binary mode, else the SNS MessageId, else the SQS MessageId. A MessageId changes if the
+   * producer sends the event again, and the event is then applied twice.
+   */
+  readonly idFrom?: "broker" | undefined;
 }
 
 const whyOf = (identity: string): Why => ({
@@ -37,15 +43,21 @@ const fromQueue = whyOf(
   "the SQS MessageId, transport-only: it protects only against redelivery by this queue, not if the message is sent again",
 );
 
-/** Messages from an SQS queue, sent directly or through SNS. */
-export function sqs(options: SqsOptions = {}): Format {
-  checkOptions("sqs: ", options, { ...producerRules, idPath: anything });
+/** Messages from an SQS queue, sent directly or through SNS. Throws `invalid-option` without `idPath` or `idFrom`. */
+export function sqs(options: SqsOptions): Format {
+  checkOptions("sqs: ", options ?? {}, { ...producerRules, idPath: anything, idFrom: anyOf("broker") });
+  if ((options?.idPath === undefined) === (options?.idFrom === undefined))
+    throw invalidOption(
+      'formats.sqs needs either idPath or idFrom. If the route has applied messages without idPath, add idFrom: "broker", which keeps their ids. ' +
+        'Otherwise add the field with the id, such as idPath: "/eventId", because the MessageId changes when an event is sent again.',
+    );
   const producerOf = producerReader(options);
   const { idPath } = options;
   const tokens = idPath === undefined ? undefined : parsePointer(idPath, "idPath");
   const fromPath = whyOf(`the field ${idPath} of the message, which the producer chose`);
   return withParts(options, {
     name: "sqs",
+    lacksProducer: options.producer === undefined,
     read(given) {
       const document = readJson(given.body);
       const sns = typeof document === "string" ? undefined : snsNotification(document);

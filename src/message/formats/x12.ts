@@ -69,6 +69,7 @@ export function x12(options: X12Options = {}): Format {
   const why = whyOf(unit);
   const format: Format = {
     name: "x12",
+    findsKey: true,
     settings: JSON.stringify([unit, test]),
     read(delivery, maxMessages) {
       const items = collectItems(delivery, readAll(partsOf(delivery)), maxMessages);

@@ -50,6 +50,7 @@ export function stripeFormat(options: ProducerOption = {}): Format {
   checkProducerOption("stripe", options);
   return withParts(options, {
     name: "stripe",
+    findsKey: true,
     // It counts the deliveries of the event that are still open.
     fingerprint: { by: "json", except: ["/pending_webhooks"] },
     read(delivery) {

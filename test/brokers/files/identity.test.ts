@@ -14,7 +14,7 @@ test("lines take any format by its name: documents, and captures with their head
     Readable.from([list.map((one) => `${JSON.stringify(one)}\n`).join("")]);
   const queue = await received(t, {
     from: lines(Messages.slice(0, 2)),
-    identity: formats.sqs({ producer: "shop" }),
+    identity: formats.sqs({ producer: "shop", idFrom: "broker" }),
   });
   assert.equal(queue.length, 2);
   assert.equal(ids(queue)[0], ids(queue)[1], "SNS handed one message over twice");

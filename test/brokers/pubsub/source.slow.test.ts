@@ -113,6 +113,7 @@ test("the recipe for Cloud Storage applies each event once, whatever its message
         files: {
           source: (route) => pubsub({ ...route, client: new PubSub(), subscription: process.env.SUBSCRIPTION }),
           format: cloudStorage,
+          keyless: "parallel",
           handler: () => sql\`update account set balance = balance + 1\`,
         },
       },
@@ -211,7 +212,7 @@ test("inbox run reads a subscription until it is stopped", async (t) => {
   await topic.publish([payment("p1"), payment("p2"), payment("p1")]);
   const { url, schema } = await testDatabase(t);
   const env = { ...topic.env, DATABASE_URL: url, PGOPTIONS: `-c search_path=${schema}` };
-  const format = 'formats.header({ idHeader: "id", producer: "shop" })';
+  const format = 'formats.header({ idHeader: "id", producer: "shop", keyPath: "/account" })';
   const module = consumerModule(ownDirectory(t), "record", { schema, format });
   const child = spawnInbox(["run", module, "--json", "--source", `pubsub:${topic.subscription}`], { env });
   onTestEnd(t, () => void child.kill("SIGKILL"));

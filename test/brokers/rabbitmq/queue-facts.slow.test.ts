@@ -4,7 +4,12 @@ import type { AddressInfo } from "node:net";
 import test from "node:test";
 import { QueueProbe } from "../../../src/brokers/rabbitmq/queue-probe.ts";
 import { RabbitmqConnection } from "../../../src/brokers/rabbitmq/connection.ts";
-import { askQueueFacts, queueWarnings, type QueueFacts } from "../../../src/brokers/rabbitmq/queue-facts.ts";
+import {
+  askQueueFacts,
+  dropRefusal,
+  timeoutWarning,
+  type QueueFacts,
+} from "../../../src/brokers/rabbitmq/queue-facts.ts";
 import { service } from "../../support/services/service.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { requireOrSkip } from "../../support/require-or-skip.ts";
@@ -13,10 +18,17 @@ import { clientOf, drive, idOf, queueAt } from "./support.ts";
 const quorum = { type: "quorum" } as const;
 type Case = QueueFacts & { readonly version?: string };
 const table: readonly (readonly [string, Case, number, readonly RegExp[]])[] = [
-  ["nothing is known", {}, 30_000, [/not known whether the broker drops/]],
+  ["nothing is known of RabbitMQ 3", { version: "3.13.7" }, 30_000, []],
+  [
+    "nothing is known of RabbitMQ 4",
+    { version: "4.1.0" },
+    30_000,
+    [/management.*queueFacts.*allowDrops: true/],
+  ],
+  ["a classic queue of RabbitMQ 4", { type: "classic", version: "4.1.0" }, 30_000, []],
   ["a classic queue", { type: "classic" }, 30_000, []],
   ["a quorum queue without a limit", { ...quorum, version: "3.13.7" }, 30_000, []],
-  ["a quorum queue of RabbitMQ 4", { ...quorum, version: "4.1.0" }, 30_000, [/DROP.*limit of 20/]],
+  ["a quorum queue of RabbitMQ 4", { ...quorum, version: "4.1.0" }, 30_000, [/after 20 deliveries/]],
   ["one whose limit is lifted", { ...quorum, version: "4.1.0", deliveryLimit: "unlimited" }, 30_000, []],
   ["one with a negative limit", { ...quorum, version: "4.1.0", deliveryLimit: -1 }, 30_000, []],
   [
@@ -29,7 +41,7 @@ const table: readonly (readonly [string, Case, number, readonly RegExp[]])[] = [
     "a limit and none",
     { ...quorum, deliveryLimit: 5, deadLetterExchange: "none" },
     30_000,
-    [/DROP.*limit of 5/],
+    [/after 5 deliveries/],
   ],
   ["a handler as long as the timeout", { type: "classic" }, 1_800_000, [/1800000 ms.*store-first/]],
   [
@@ -41,8 +53,10 @@ const table: readonly (readonly [string, Case, number, readonly RegExp[]])[] = [
 ];
 
 for (const [what, { version, ...facts }, handlerTimeoutMs, expected] of table) {
-  test(`warns where the broker would drop or take back, and only there: ${what}`, () => {
-    const warnings = queueWarnings(facts, handlerTimeoutMs, version);
+  test(`objects where the broker would drop or take back, and only there: ${what}`, () => {
+    const warnings = [dropRefusal(facts, version), timeoutWarning(facts, handlerTimeoutMs)].filter(
+      (text) => text !== undefined,
+    );
     assert.equal(warnings.length, expected.length, warnings.join("\n"));
     for (const [i, pattern] of expected.entries()) assert.match(warnings[i]!, pattern);
   });
@@ -69,10 +83,13 @@ test("the management API of a real broker tells the queue's type, limit and dead
   });
   assert.equal((await askQueueFacts(management, kept.queue)).deadLetterExchange, "dlx");
 
-  const warned = await drive(t, {
-    ...{ client: clientOf(facts.url), queue: limited.queue, management, queueFacts: {} },
-  });
-  assert.match(warned.warnings.join("\n"), /DROP messages.*limit of 3/);
+  await assert.rejects(
+    drive(t, { client: clientOf(facts.url), queue: limited.queue, management, queueFacts: {} }),
+    {
+      code: "invalid-option",
+      message: /after 3 deliveries/,
+    },
+  );
   const quiet = await drive(t, {
     ...{ client: clientOf(facts.url), queue: kept.queue, management, queueFacts: {} },
   });
@@ -154,6 +171,5 @@ test("a management API that does not answer, or says no, is a warning without cr
   const management = { url: `http://127.0.0.1:${port}`, username: "ops", password: "s3cr3t-w0rd" };
   const driven = await drive(t, { client: clientOf(facts.url), queue, management, queueFacts: {} });
   assert.match(driven.warnings.join("\n"), /management API could not be asked.*answered 401/);
-  assert.match(driven.warnings.join("\n"), /not known whether the broker drops/);
   assert.doesNotMatch(driven.warnings.join("\n"), /s3cr3t/);
 });

@@ -41,7 +41,7 @@ test("what is sent twice to a standard queue is applied once by an inbox with de
   const { client, queueUrl } = queue;
   const rows = await roundTrip(t, {
     destination: sqsDestination({ client, queueUrl }),
-    source: sqs({ client, queueUrl, identity: formats.sqs({ producer: "orders" }) }),
+    source: sqs({ client, queueUrl, identity: formats.sqs({ producer: "orders", idFrom: "broker" }) }),
     ...{ copies: 2, keyed: false },
   });
   for (const { id, producer, type, body } of rows) {
@@ -56,7 +56,7 @@ test("what is sent twice to a FIFO queue is in it once, and a key keeps its orde
   const { client, queueUrl } = queue;
   const rows = await roundTrip(t, {
     destination: sqsDestination({ client, queueUrl }),
-    source: sqs({ client, queueUrl, identity: formats.sqs({ producer: "orders" }) }),
+    source: sqs({ client, queueUrl, identity: formats.sqs({ producer: "orders", idFrom: "broker" }) }),
     ...{ copies: 1, keyed: true },
   });
   // A key with a space is no name of a group: its digest is.

@@ -29,7 +29,7 @@ const eventOf = (body: string): SqsEvent => ({
 test("attributes in an SNS envelope are read as with raw delivery, by every format", async (t) => {
   const { inbox, effects, quarantined } = await testInbox(t);
   const identities = [
-    sqs({ producer: "shop" }),
+    sqs({ producer: "shop", idFrom: "broker" }),
     "cloudevents",
     header({ idHeader: "ce-id", producer: "shop" }),
   ] as const;
@@ -45,10 +45,10 @@ test("a CloudEvent that 0.1.0 stored under its SNS MessageId is not applied agai
   for (const id of ["sns1", "sns2"]) await inbox.process({ ...old, id }, recordEffect);
   await inbox.accept({ ...old, id: "sns3" });
 
-  const lambda = lambdaOf(inbox, recordEffect, { identity: sqs({ producer: "shop" }) });
+  const lambda = lambdaOf(inbox, recordEffect, { identity: sqs({ producer: "shop", idFrom: "broker" }) });
   for (const n of [1, 3])
     assert.deepEqual(await lambda(eventOf(envelope(`sns${n}`, `p${n}`))), { batchItemFailures: [] });
-  const items = createItemReader(sqs({ producer: "shop" }));
+  const items = createItemReader(sqs({ producer: "shop", idFrom: "broker" }));
   await inbox.accept([2, 4].flatMap((n) => items.read({ body: envelope(`sns${n}`, `p${n}`) })));
   await inbox.work(recordEffect, { untilDrained: true }).finished;
   assert.deepEqual(await effects(), { sns1: 1, sns2: 1, sns3: 1, p4: 1 });

@@ -221,7 +221,10 @@ test("ids: the producer's where there is one, else the SNS MessageId, else the q
   const { Messages: messages } = sampleJson<{ Messages: { Body: string }[] }>("06-sqs-sns-envelope.json");
   const envelope = messages.map(({ Body }) => Body).find((text) => text.includes("Notification"))!;
   const { MessageId: snsId } = JSON.parse(envelope) as { MessageId: string };
-  const byDefault = await inHand(t, sqs({ ...reaching(queue), identity: formats.sqs({ producer: "shop" }) }));
+  const byDefault = await inHand(
+    t,
+    sqs({ ...reaching(queue), identity: formats.sqs({ producer: "shop", idFrom: "broker" }) }),
+  );
   await queue.send([envelope, { body: "plain", attributes: { "event-type": "Paid" } }]);
   const deliveries = await byDefault.take(2);
   const read = deliveries.map(({ received }) => received as Message);
@@ -232,7 +235,6 @@ test("ids: the producer's where there is one, else the SNS MessageId, else the q
     [plain.producer, plain.headers["inbox-id-rule"], plain.headers["event-type"], plain.text()],
     ["shop", "transport-only", "Paid", "plain"],
   );
-  assert.match(byDefault.warnings.join("\n"), /transport-only.*idPath/);
   await byDefault.ack(...deliveries);
   await byDefault.stop();
 

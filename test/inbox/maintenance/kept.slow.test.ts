@@ -94,7 +94,7 @@ test("SQS tells by itself how long its queue keeps messages", async (t) => {
     new CreateQueueCommand({ QueueName: "kept", Attributes: { MessageRetentionPeriod: String(4 * 86_400) } }),
   );
   const run = inboxWith({ retention: "1d" }).run(
-    sqs({ client, queueUrl: QueueUrl!, identity: formats.sqs({ producer: "shop" }) }),
+    sqs({ client, queueUrl: QueueUrl!, identity: formats.sqs({ producer: "shop", idFrom: "broker" }) }),
     recordEffect,
   );
   await until(async () => (await daysOf(pool, "accounting")) === 5);

@@ -129,7 +129,7 @@ test("SQS: a configured id that is missing or broken never falls back to the tra
   const big = readOne(format, { body: '{"eventId":9007199254740993}', channel: "q" });
   assert.equal(big.id, "9007199254740993");
   assert.equal(
-    readOne(sqs({ producer: "p" }), {
+    readOne(sqs({ producer: "p", idFrom: "broker" }), {
       body: "hello",
       properties: { MessageId: "1", Attributes: { MessageGroupId: "g" } },
       channel: "q",
@@ -137,7 +137,7 @@ test("SQS: a configured id that is missing or broken never falls back to the tra
     "g",
   );
   assert.equal(
-    refuseOne(sqs({ producer: "p" }), { body: "hello", channel: "q" }).rejected.code,
+    refuseOne(sqs({ producer: "p", idFrom: "broker" }), { body: "hello", channel: "q" }).rejected.code,
     "no-identity",
   );
 });

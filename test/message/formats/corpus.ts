@@ -7,6 +7,7 @@ import { revive } from "./read.ts";
 const named = formatNames.map((name) => {
   if (name === "json") return formatByName(name, { idPath: "/id", keyPath: "/key", producer: "p" });
   if (name === "header") return formatByName(name, { idHeader: "id", idRule: "uuid", producer: "p" });
+  if (name === "sqs") return formatByName(name, { idFrom: "broker", producer: "p" });
   return formatByName(name, needsProducer(name) ? { producer: "p" } : {});
 });
 

@@ -33,7 +33,12 @@ function make(
   parts: formats.PartOptions = {},
 ): formats.Format {
   if (name === "as4" || name === "edifact" || name === "x12") return edi[name](parts);
-  const id = name === "json" ? { idPath: "/id" } : name === "header" ? { idHeader: "id" } : {};
+  const id = (
+    { json: { idPath: "/id" }, header: { idHeader: "id" }, sqs: { idFrom: "broker" } } as Record<
+      string,
+      object
+    >
+  )[name];
   return formats.byName(name, { ...id, ...(needsProducer(name) && { producer: "shop" }), ...parts });
 }
 

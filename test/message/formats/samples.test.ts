@@ -116,7 +116,7 @@ test("sample 06: SNS in SQS, raw delivery, and the id of the business event", ()
     channel: "orders-queue",
   }));
   const [handed, handedAgain, published, raw, receivedAgain] = deliveries.map((delivery) =>
-    readOne(sqs({ producer: "orders" }), delivery),
+    readOne(sqs({ producer: "orders", idFrom: "broker" }), delivery),
   );
   assert.equal(digest(handed!), digest(handedAgain!));
   assert.equal(digest(handed!), digest(receivedAgain!));
@@ -124,7 +124,7 @@ test("sample 06: SNS in SQS, raw delivery, and the id of the business event", ()
   assert.deepEqual(nameOf(handed!), ["orders", "78d5bc6f-0000-5060-a75c-ef29b774ec66"]);
   assert.equal(handed!.text(), '{"eventId":"ord-12-shipped","order":12}');
   assert.deepEqual(nameOf(raw!), ["orders", "11111111-aaaa-4000-8000-000000000004"]);
-  const [item] = sqs({ producer: "orders" }).read(deliveries[3]!);
+  const [item] = sqs({ producer: "orders", idFrom: "broker" }).read(deliveries[3]!);
   assert.ok(item?.kind === "message" && item.why.identity.includes("transport-only"));
 
   const byEvent = deliveries.map((delivery) =>

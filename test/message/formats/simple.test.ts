@@ -132,8 +132,7 @@ test("wrong pointers and header names fail at construction", () => {
   assert.throws(() => firstOf(), isInvalidOption);
 });
 
-test("a format whose messages do not name their producer takes the topic, and says once how to keep the ids", (t) => {
-  const warn = t.mock.method(process, "emitWarning", () => undefined);
+test("a format whose messages do not name their producer takes a name or a function, and never guesses", () => {
   const delivery = {
     body: '{"id":"1"}',
     channel: "orders",
@@ -146,21 +145,23 @@ test("a format whose messages do not name their producer takes the topic, and sa
     (options) => json({ idPath: "/id", ...options }),
     (options) => nats(options),
     (options) => rabbitmq(options),
-    (options) => sqs(options),
+    (options) => sqs({ idFrom: "broker", ...options }),
   ];
   for (const make of makers) {
-    warn.mock.resetCalls();
     assert.equal(readOne(make({ producer: "shop" }), delivery).producer, "shop");
-    const unnamed = make({});
-    for (let i = 0; i < 2; i++) assert.equal(readOne(unnamed, delivery).producer, "orders");
-    assert.equal(warn.mock.callCount(), 1);
-    assert.match(String(warn.mock.calls[0]!.arguments[0]), /To keep the stored ids, give producer: "orders"/);
-    assert.equal(refuseOne(unnamed, { ...delivery, channel: undefined }).rejected.code, "no-identity");
+    assert.equal(make({ producer: "shop" }).lacksProducer, false);
+    assert.equal(make({}).lacksProducer, true);
+    assert.equal(refuseOne(make({}), delivery).rejected.code, "no-identity");
+    const named = make({ producer: (channel: string) => `of ${channel}` });
+    assert.equal(readOne(named, delivery).producer, "of orders");
+    assert.equal(refuseOne(named, { ...delivery, channel: undefined }).rejected.code, "no-identity");
+    assert.equal(refuseOne(make({ producer: () => assert.fail() }), delivery).rejected.code, "no-identity");
     for (const producer of ["", 7, "x".repeat(513)])
       assert.throws(() => make({ producer }), /producer must name the application that chose the ids/);
   }
   const body = JSON.stringify({ Type: "Notification", MessageId: "1", TopicArn: "arn:topic", Message: "{}" });
-  assert.equal(readOne(toFormat("sqs"), { body, channel: "orders" }).producer, "arn:topic");
+  const byTopic = sqs({ idFrom: "broker", producer: (channel) => channel });
+  assert.equal(readOne(byTopic, { body, channel: "orders" }).producer, "arn:topic");
   const own = json({ idPath: "/id", producerPath: "/by" });
   assert.equal(readOne(own, { body: '{"id":"1","by":"shop"}', channel: "orders" }).producer, "shop");
   assert.equal(refuseOne(own, { body: '{"id":"1"}', channel: "orders" }).rejected.code, "no-identity");
@@ -318,7 +319,7 @@ test("a message without an id is refused with the place that was looked at, and 
       "No id: the id that the function returned is missing. The message has: message-id, content-type.",
     ],
     [
-      sqs({ producer }),
+      sqs({ producer, idFrom: "broker" }),
       { body: "{}" },
       "No id: the MessageId of the SQS message is missing. The message has none.",
     ],

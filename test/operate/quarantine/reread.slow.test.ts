@@ -64,7 +64,7 @@ for (const isEncrypted of [false, true])
     const payloadKeys = isEncrypted ? { current: () => key, byId: () => key } : undefined;
     const { receive, retryAll, work, applied, codes, pool } = await shop(t, { payloadKeys });
     // Its id is a property of the broker, and its producer is the queue.
-    const { state, format } = registry(formats.rabbitmq());
+    const { state, format } = registry(formats.rabbitmq({ producer: (queue) => queue }));
     const deliveries = [1, 2].map((n) => ({
       ...{ body: encoded({ n }), properties: { messageId: `p-${n}` } },
       ...{ channel: "payments", tenant: "north", key: "a" },
@@ -213,7 +213,7 @@ test("an entry of an earlier release is read with its topic, and never with the 
     await inbox.process(item.received, handler);
   }
   await retryAll();
-  await work(formats.header({ idHeader: "id" }));
+  await work(formats.header({ idHeader: "id", producer: (topic) => topic }));
   assert.deepEqual([applied, (await codes()).length], [["north payments 7 {}"], 1]);
 });
 

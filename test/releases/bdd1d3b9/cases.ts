@@ -109,7 +109,10 @@ export const sinceBdd1d3b9: Readonly<Record<string, (shop: Shop) => Promise<void
     const seen: string[] = [];
     const note = ({ tenant, producer, id, key }: Message): void =>
       void seen.push([tenant, producer, id, key].join(" "));
-    const format = formats.decoded((body) => body.reverse(), formats.rabbitmq());
+    const format = formats.decoded(
+      (body) => body.reverse(),
+      formats.rabbitmq({ producer: (queue) => queue }),
+    );
     const drain = (): Promise<unknown> =>
       consumer("decoded", { format, formerNames: ["orders"], handler: note }, withKeys).runDue({
         timeLimitMs: 120_000,

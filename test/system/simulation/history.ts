@@ -145,6 +145,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       sentHistory: false,
       sendsWebhooks: false,
       deadLetters: false,
+      keylessInParallel: false,
       plainNats: false,
       decodesJson: false,
     };

@@ -71,6 +71,8 @@ export interface Setup {
   readonly sentHistory?: boolean;
   /** Whether the routes send dead letters. */
   readonly deadLetters?: boolean;
+  /** Whether its routes have `keyless: "parallel"`. Messages with a key must keep their order then too. */
+  readonly keylessInParallel?: boolean;
   /** Whether calls of `runDue` take the place of its workers and its relay. */
   readonly scheduled: boolean;
   /** Whether each scheduled call has a new consumer, as in a new instance of a function. */
@@ -169,6 +171,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     history: chance("history", 0.8),
     // The check needs the outcomes of effects, which are deleted with their ids.
     sentHistory: chance("sentHistory", 0.6) && !forgets,
+    keylessInParallel: release === "src" && from === undefined && chance("keylessInParallel", 0.5),
     deadLetters: chance("deadLetters", 0.6) && !forgets,
     scheduled,
     newInstances: chance("newInstances", 0.6) && scheduled,

@@ -70,6 +70,7 @@ if (roles.includes("relay")) void keepRunning(() => serve(defineConsumer(account
 if (roles.includes("archive")) {
   const receipts: RouteDefinition = {
     format: formats.nats({ producer: "accounting" }),
+    keyless: "parallel",
     source: (route) => nats({ ...route, jetstream: client, stream: "receipts", consumer: "archive" }),
     async handler(message, { tx }) {
       await tx.query("insert into receipt (n) values ($1)", [message.text()]);

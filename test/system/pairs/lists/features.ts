@@ -89,6 +89,15 @@ export const features = {
     "decode-json-values": { route: { decodeJsonValues: true }, since: "0.9.0" },
     "type-from-topic": { needs: ["source"], excludes: ways.source.excludes, since: "0.9.0" },
   },
+  keyless: {
+    "keyless-in-order": {},
+    "keyless-parallel": {
+      route: { keyless: "parallel" },
+      needs: ["source"],
+      since: "0.13.0",
+      ownCases: ["source,replicas"],
+    },
+  },
   encryption: {
     clear: {},
     "payload-keys": { consumer: { payloadKeys: { current: () => key("k1"), byId: key } } },

@@ -83,6 +83,7 @@ function routeOf(materials: Materials, way: Way): Route {
     ...historyOf(setup),
     ...(setup.decodesJson === true && { decodeJsonValues: true }),
     ...(setup.deadLetters === true && { deadLetters: "dead" }),
+    ...(setup.keylessInParallel === true && { keyless: "parallel" }),
     transactions: setup.transactions,
     ...parts,
   });
