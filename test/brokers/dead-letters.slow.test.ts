@@ -173,7 +173,7 @@ test("the programs of docs/sources/dead-letters.md compile in strict mode", asyn
   const files = examples.map((example, i) => {
     const file = join(directory, `program-${i}.mts`);
     const imported = example
-      .replace('"transactional-inbox"', JSON.stringify(join(source, "index.ts")))
+      .replaceAll('"transactional-inbox"', JSON.stringify(join(source, "index.ts")))
       .replace(/"transactional-inbox\/(\w+)"/g, (_, name) => JSON.stringify(join(source, `${name}.ts`)));
     writeFileSync(file, imported);
     return file;
