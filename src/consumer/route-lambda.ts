@@ -6,6 +6,8 @@ import {
 } from "../brokers/sqs/lambda.ts";
 import { invalidOption } from "../errors.ts";
 import { aFlag, checkOptions } from "../util/options/option-rules.ts";
+import { checkProducer, defining } from "./check-producer.ts";
+import type { ConsumerDefinition } from "./definition.ts";
 import { openRouteOf, type Route } from "./route.ts";
 
 /** Returns a Lambda function for a route. It opens the consumer at its first event. Throws `invalid-option`. */
@@ -13,6 +15,8 @@ export function routeLambda(route: Route, options: SqsLambdaOptions = {}): SqsLa
   if (typeof route.process !== "function")
     throw invalidOption('sqsLambda needs a route of the consumer, such as accounting.route("payments").');
   checkOptions("sqsLambda: ", options, { reportBatchItemFailures: aFlag });
+  const consumer = (route as Route & { readonly [defining]: ConsumerDefinition })[defining];
+  checkProducer(consumer, route.name, consumer.routes[route.name]!.format);
   return async (event, context) => {
     const { engine, format, definition } = await openRouteOf(route);
     if (format === undefined)

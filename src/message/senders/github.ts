@@ -51,6 +51,7 @@ function formatOf(options: ProducerOption, payloadOfForm: "form" | "json"): Form
   };
   return withParts(options, {
     name: "github",
+    findsKey: true,
     identityHeaders: ["x-github-delivery", "x-github-hook-id"],
     read(delivery) {
       const hook = headerValue(delivery.headers, "x-github-hook-id");

@@ -47,6 +47,7 @@ export function shopifyFormat(options: ProducerOption = {}): Format {
   };
   return withParts(options, {
     name: "shopify",
+    findsKey: true,
     identityHeaders: ["x-shopify-webhook-id", "x-shopify-shop-domain"],
     read(delivery) {
       const shop = headerValue(delivery.headers, "x-shopify-shop-domain");

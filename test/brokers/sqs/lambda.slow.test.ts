@@ -197,7 +197,7 @@ test("a message has the same name through Lambda as through the source, attribut
   const handler: MessageHandler = ({ producer, id, key, headers }) => {
     seen.push([producer, id, key, headers["kind"], headers["inbox-id-rule"]]);
   };
-  const run = lambdaOf(inbox, handler, { identity: formats.sqs({ producer: "shop" }) });
+  const run = lambdaOf(inbox, handler, { identity: formats.sqs({ producer: "shop", idFrom: "broker" }) });
   await run({ Records: [record("1", "x"), record("2", "x", "g")] });
   assert.deepEqual(seen.sort(), [
     ["shop", "sqs-1", undefined, "Paid", "transport-only"],
