@@ -6,7 +6,7 @@ import { shopify } from "transactional-inbox/senders";
 
 function noteRequest(message: Message) {
   const { customer } = message.json() as { customer: { email?: string; phone?: string } };
-  const contacts = [customer.email, customer.phone].filter(Boolean);
+  const contacts = [customer.email, customer.phone].filter((one): one is string => Boolean(one));
   return contacts.map((contact) => sql`insert into erasure values (${contact}) on conflict do nothing`);
 }
 

@@ -4,6 +4,7 @@ import { sqlStatements } from "../util/sql-text/lexer.ts";
 import { openWatch, type BuiltWork, type WorkWatch } from "./built-work.ts";
 import { refuseStatementsIn, statementMark as mark } from "./fragments.ts";
 import { JoinedWork, type Fragment } from "./joined-work.ts";
+import { refuseUndefined, type SqlValue } from "./sql-value.ts";
 
 /** One SQL statement and its parameters (`$1`, `$2`, …). */
 export interface Statement {
@@ -51,13 +52,13 @@ export interface QueryResult<Row = Record<string, unknown>> {
 
 /** The error of a statement that changed another number of rows than it expects, or `undefined`. */
 export function unexpectedRows(
-  { text, values, expectRows }: Statement,
+  { text, expectRows }: Statement,
   { rowCount }: Pick<QueryResult, "rowCount">,
 ): InboxError | undefined {
   if (expectRows === undefined || rowCount === expectRows) return undefined;
   return new InboxError(
     "unexpected-row-count",
-    `A statement changed ${rowCount === 0 ? "no row" : `${rowCount} rows`}, but must change ${expectRows}: ${shortText(text)}${undefinedParameters(values)}`,
+    `A statement changed ${rowCount === 0 ? "no row" : `${rowCount} rows`}, but must change ${expectRows}: ${shortText(text)}`,
   );
 }
 
@@ -71,12 +72,6 @@ export function shortText(text: string): string {
     from = token.at + token.text.length;
   }
   return (shown + text.slice(from)).replace(/\s+/g, " ").trim().slice(0, 200).toWellFormed();
-}
-
-/** A misspelt field is sent as null, and then no row fits. */
-function undefinedParameters(values: readonly unknown[] = []): string {
-  const names = values.flatMap((value, i) => (value === undefined ? [`$${i + 1}`] : [])).slice(0, 10);
-  return names.length === 0 ? "" : ` (undefined: ${names.join(", ")})`;
 }
 
 /** What a handler's `tx`, and anybody's own transaction, must be able to do. */
@@ -214,9 +209,10 @@ function placeOfTemplate(parts: TemplateStringsArray): Place {
   return place;
 }
 
-/** A statement from text with `$1`, `$2`, … and its values. */
+/** A statement from text with `$1`, `$2`, … and its values. As with `sql`, a value must not be `undefined`. */
 export const statement = (text: string, values: readonly unknown[] = []): BuiltStatement => {
   refuseStatementsIn(values);
+  refuseUndefined(values, statement);
   const watch = openWatch();
   return new BuiltStatement(text, values, undefined, watch && { watch, place: placeOfText(text, statement) });
 };
@@ -225,6 +221,7 @@ const texts = new WeakMap<TemplateStringsArray, string>();
 
 /**
  * A statement from a template: each `${value}` becomes a parameter, never text. Another `sql` or `statement` becomes a part of it.
+ * A value must not be `undefined`, also inside an array: write `?? null` where you mean `NULL`.
  * It runs only if the handler returns it or passes it to `tx.query`. Call `.expecting` only on the whole statement.
  *
  * @remarks
@@ -246,7 +243,11 @@ const texts = new WeakMap<TemplateStringsArray, string>();
  * Return one statement or a flat array. TypeScript accepts an `await` before a statement, but the rule `await-thenable` of
  * typescript-eslint reports it.
  */
-export function sql(parts: TemplateStringsArray, ...given: readonly unknown[]): BuiltStatement {
+export function sql<Values extends readonly unknown[]>(
+  parts: TemplateStringsArray,
+  ...given: { [At in keyof Values]: SqlValue<Values[At]> }
+): BuiltStatement {
+  refuseUndefined(given, sql);
   const watch = openWatch();
   if (given.some(isBuiltStatement)) return withFragments(parts, given, watch);
   refuseStatementsIn(given);

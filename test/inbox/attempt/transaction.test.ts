@@ -261,17 +261,16 @@ test("counts a statement that changes another number of rows than it must as a f
   }
 });
 
-test("names the parameters that are undefined where a statement changes no row, and no value", async (t) => {
+test("shows a statement that changes no row, and none of its values", async (t) => {
   const { inbox } = await testInbox(t);
-  const { accountId } = {} as { accountId?: number };
   const result = await inbox.process(message("m1"), () =>
     sql`update account
            set balance = ${5}
-         where id = ${accountId} and 'it''s secret' <> ''`.expecting(1),
+         where id = ${404} and 'it''s secret' <> ''`.expecting(1),
   );
   assert.equal(
     result.error?.message,
-    "A statement changed no row, but must change 1: update account set balance = $1 where id = $2 and '...' <> '...' (undefined: $2)",
+    "A statement changed no row, but must change 1: update account set balance = $1 where id = $2 and '...' <> '...'",
   );
 });
 

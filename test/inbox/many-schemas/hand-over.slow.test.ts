@@ -24,7 +24,7 @@ async function shop(t: TestContext, existing: readonly string[], connections: nu
   async function applyAll(consumers: readonly string[]): Promise<void> {
     const runs = consumers.map((consumer) =>
       inboxOf(consumer).run(memoryBroker().source, async ({ key }, { tx }) => {
-        await tx.query(sql`update account set balance = balance + 1 where id = ${key}`);
+        await tx.query(sql`update account set balance = balance + 1 where id = ${key!}`);
       }),
     );
     onTestEnd(t, async () => void (await Promise.all(runs.map((run) => run.stop()))));

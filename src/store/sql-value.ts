@@ -1,0 +1,27 @@
+import { InboxError } from "../errors.ts";
+import { callPlace } from "../util/call-place.ts";
+
+/** Any object but an array. */
+type NotAnArray = object & { readonly [Symbol.unscopables]?: never };
+
+type NotUndefined = null | string | number | boolean | bigint | symbol | NotAnArray | readonly NotUndefined[];
+
+/** What a value of this type must also be, to become a parameter. `unknown`, `any` and arrays of them are only checked at run time. */
+export type SqlValue<Value> = Value &
+  ([unknown] extends [Value] ? unknown : [unknown[][]] extends [Value] ? {} | null : NotUndefined);
+
+/** PostgreSQL's arrays have up to six dimensions, and a JavaScript array may contain itself. */
+const holdsUndefined = (value: unknown, depth = 0): boolean =>
+  value === undefined ||
+  (Array.isArray(value) && depth < 6 && value.findIndex((item) => holdsUndefined(item, depth + 1)) >= 0);
+
+/** Throws `invalid-handler` if a value is `undefined`, or an array with it. The driver would send `NULL`. The error says where `called` was called. */
+export function refuseUndefined(values: readonly unknown[], called: (...args: never[]) => unknown): void {
+  const at = values.findIndex((value) => holdsUndefined(value));
+  if (at < 0) return;
+  throw new InboxError(
+    "invalid-handler",
+    `Value ${at + 1} of the statement at ${callPlace(called)()} ${values[at] === undefined ? "is" : "contains"} undefined. ` +
+      "Check the name of the field. If it is optional and you mean NULL, write value ?? null.",
+  );
+}
