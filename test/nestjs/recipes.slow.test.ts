@@ -8,13 +8,7 @@ import { NestFactory } from "@nestjs/core";
 import { ClsModule, ClsService } from "nestjs-cls";
 import type pg from "pg";
 import { DataSource } from "typeorm";
-import {
-  defineConsumer,
-  sql,
-  type HandlerContext,
-  type Message,
-  type MessageHandler,
-} from "../../src/index.ts";
+import { defineConsumer, sql, type MessageHandler } from "../../src/index.ts";
 import {
   ConsumerModule,
   injected,
@@ -25,7 +19,6 @@ import { message } from "../inbox/support.ts";
 import { testOrm } from "../orm/test-orm.ts";
 import { listSource } from "../inbox/waiting/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
-import { keepLog } from "../support/log.ts";
 import { until } from "../support/wait.ts";
 
 const note = (text: string) => sql`insert into applied (message_id) values (${text})`;
@@ -139,40 +132,23 @@ for (const name of [
   "Sequelize",
   "MikroORM",
 ] as const) {
-  test(`${name} without the option orm: a change is not repeated, and a handler that only reads is retried`, async (t) => {
-    const { orm, pool, schema, transaction, add, join, balance, quarantined, effects } = await testOrm(
-      t,
-      name,
-    );
-    const { logger, logged } = keepLog();
-    const failsOnce =
-      (work: (db: unknown) => Promise<unknown>, attempts = 0): MessageHandler =>
-      async () => {
-        await transaction(work);
-        if (++attempts === 1) throw new Error("not now");
-        return note("done");
-      };
-    for (const [own, handler, more] of [
-      ["writes", failsOnce((db) => add(db, "a")), {}],
-      ["reads", failsOnce(join), {}],
-      ["on purpose", failsOnce((db) => add(db, "a")), { orm: false }],
-    ] as const) {
-      class Payments {
-        handle(one: Message, context: HandlerContext): unknown {
-          return handler(one, context);
-        }
-      }
-      const consumer = onePayment(own, { pool, schema }, injected(Payments, "handle"));
-      await start(t, {
-        imports: [ConsumerModule.forRoot({ consumer, logger, ...more })],
-        providers: [{ provide: "orm", useValue: orm }, Payments],
+  test(`with ${name}, an application starts only if it sets the option orm`, async (t) => {
+    const { orm, pool, schema, effects } = await testOrm(t, name);
+    const startWith = (consumer: ConsumerModuleOptions["consumer"], more = {}) =>
+      start(t, {
+        imports: [ConsumerModule.forRoot({ consumer, ...more })],
+        providers: [{ provide: "orm", useValue: orm }],
       });
-    }
-    await until(async () => ((await effects())["done"] ?? 0) + (await quarantined()).length >= 3);
-    assert.deepEqual(
-      [await balance(), (await quarantined()).map(({ code }) => code)],
-      [3, ["invalid-handler"]],
+    const paying = (own: string) => onePayment(own, { pool, schema }, () => note("done"));
+    await assert.rejects(startWith(paying("forgetful")), { code: "invalid-option", message: /orm: false/ });
+    assert.deepEqual(await effects(), {});
+
+    await startWith(paying("with"), { orm });
+    await startWith(paying("without"), { orm: false });
+    await startWith(paying("declared").with({ orm }));
+    await startWith(
+      defineConsumer({ name: "sender", pool, schema, destinations: { mail: () => "sent" as const } }),
     );
-    assert.equal(logged.filter((line) => line.includes("does not commit with its message")).length, 2);
+    await until(effects, ({ done }) => done === 3);
   });
 }

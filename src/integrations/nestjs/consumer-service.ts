@@ -12,13 +12,11 @@ import type { Consumer } from "../../consumer/define-consumer.ts";
 import type { ConsumerChanges } from "../../consumer/definition.ts";
 import type { Addressed } from "../../consumer/destination-definition.ts";
 import { ignore } from "../../errors.ts";
-import type { MessageHandler } from "../../inbox/handler.ts";
-import type { Provide, ProviderMethod } from "../../inbox/handlers/injection.ts";
 import { createLog, textForAll, type Log } from "../../observe/log.ts";
 import { aFlag } from "../../util/options/option-rules.ts";
 import type { Service } from "../../consumer/service/service.ts";
 import { delayAfter } from "../../util/back-off.ts";
-import { watchForgottenOrm } from "./forgotten-orm.ts";
+import { forgottenOrm } from "./forgotten-orm.ts";
 import { atCall, bindProviders, declaredBy, providedBy, type Providers } from "./injected.ts";
 import { nestLogger } from "./nest-logger.ts";
 
@@ -30,9 +28,8 @@ const restarts = { delayMs: 1_000, factor: 2, maxDelayMs: 60_000, jitter: 0.5 };
  * The module never closes what you give it.
  *
  * @remarks
- * If the application has an ORM and `orm` is not set, the module logs a warning. If a handler then writes through the ORM and fails, a
- * retry would repeat the write, so the message goes to quarantine at once. That safeguard does not cover a handler that uses both the ORM
- * and `tx`. `orm: false` turns off the warning and the safeguard.
+ * If the application has an ORM and the consumer has a route, you must set `orm`, or the application does not start. Set it to `false` if
+ * no handler writes to the consumer's database through that ORM.
  */
 export interface ConsumerModuleOptions extends ConsumerChanges {
   /** What `defineConsumer` returns. */
@@ -62,7 +59,6 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
   readonly #findOrm: () => object | undefined;
   readonly #stopping = new AbortController();
   readonly #requests = new Set<Promise<Response>>();
-  #handlers = new WeakMap<ProviderMethod, MessageHandler>();
   #consumer: Consumer<Name, Effects> | undefined;
   #log!: Log;
   #service: Service | undefined;
@@ -87,7 +83,7 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
     const declared = declaredBy(consumer);
     const logger = changes.logger ?? declared.logger ?? nestLogger();
     this.#log = createLog(logger);
-    const own = bindProviders(consumer, atCall(providedBy(this.#app)), atCall(this.#handlerFor));
+    const own = bindProviders(consumer, atCall(providedBy(this.#app)));
     const changed = own.with({ ...changes, logger, orm: orm === false ? undefined : orm });
     return (this.#consumer = changed as Consumer<Name, Effects>);
   }
@@ -119,9 +115,12 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
   /** Checks the consumer and its providers, which all exist by now. */
   onModuleInit(): void {
     void this.consumer;
-    // An earlier call may have found a provider that was not ready.
-    this.#handlers = new WeakMap();
-    bindProviders(this.#options.consumer, providedBy(this.#app), this.#handlerFor);
+    const { consumer, orm } = this.#options;
+    bindProviders(consumer, providedBy(this.#app));
+    const { orm: declared, routes } = declaredBy(consumer);
+    const mustChoose = (orm ?? declared) === undefined && Object.keys(routes).length > 0;
+    const found = mustChoose ? this.#findOrm() : undefined;
+    if (found !== undefined) throw forgottenOrm(consumer.name, found);
   }
 
   /** Starts the consumer. If an option is wrong or the database is away, the application does not start. */
@@ -141,18 +140,6 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
   async onApplicationShutdown(): Promise<void> {
     await this.#consumer?.close();
   }
-
-  readonly #handlerFor: Provide = (wanted) => {
-    const known = this.#handlers.get(wanted);
-    if (known !== undefined) return known;
-    const { consumer, orm } = this.#options;
-    const method = providedBy(this.#app)(wanted);
-    const forgotten = (orm ?? declaredBy(consumer).orm) === undefined ? this.#findOrm() : undefined;
-    const watch = forgotten && { orm: forgotten, name: wanted.name, log: this.#log };
-    const handler = watch ? watchForgottenOrm(method, watch) : method;
-    this.#handlers.set(wanted, handler);
-    return handler;
-  };
 
   async #start(): Promise<Service> {
     return (this.#service = await this.consumer.start({ port: false, signals: false }));

@@ -40,16 +40,15 @@ export const withProviders = <Name extends string, Effects extends Addressed = A
   app: Providers,
 ): Consumer<Name, Effects> => bindProviders(consumer, providedBy(app));
 
-/** Returns a second consumer whose `injected` functions come from `provide`. Those of its handlers come from `forHandlers`. */
+/** Returns a second consumer whose `injected` functions come from `provide`. */
 export function bindProviders<Name extends string, Effects extends Addressed>(
   consumer: Consumer<Name, Effects>,
   provide: Provide,
-  forHandlers: Provide = provide,
 ): Consumer<Name, Effects> {
   const { routes: given, destinations = {} } = declaredBy(consumer);
   // Routes that share a handler still share it afterwards.
   const all = Object.values(given).map(({ handler }) => handler as Handler);
-  const handlers = new Map(all.map((handler) => [handler, boundHandler(handler, forHandlers)]));
+  const handlers = new Map(all.map((handler) => [handler, boundHandler(handler, provide)]));
   return consumer.with({
     routes: mapValues(given, (route) => ({ ...route, handler: handlers.get(route.handler as Handler) })),
     destinations: mapValues(destinations, (one) => boundDestination(one, provide)),
