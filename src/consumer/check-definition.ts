@@ -20,6 +20,7 @@ import type { ConsumerDefinition } from "./definition.ts";
 import type { DestinationDefinition, MadeDestination, OwnDestination } from "./destination-definition.ts";
 import { historyWindow } from "./history-window.ts";
 import type { Webhook } from "./route-definition.ts";
+import { refuseSharedTypes } from "./shared-types.ts";
 
 export { makesPool, type AnyRoute } from "./definition-rules.ts";
 
@@ -50,6 +51,7 @@ export function checkDefinition(definition: ConsumerDefinition): void {
   checkEach("routes", routes, (_, { deadLetters }) => void readDeadLetters(deadLetters, destinations));
   refuseShared("name", routes, (own, { formerNames = [] }) => [own, ...formerNames].map(storedName));
   refuseShared("path", routes, (own, { webhook }) => (webhook === undefined ? [] : [pathOf(own, webhook)]));
+  refuseSharedTypes(definition);
 }
 
 function checkEach<Part>(

@@ -59,6 +59,25 @@ interface WithSchemas {
 export const schemasOfType = (handler: unknown, type: string | undefined): readonly StandardSchemaV1[] =>
   type === undefined ? [] : ((handler as WithSchemas | undefined)?.[schemasOf]?.(type) ?? []);
 
+const functionsOf: unique symbol = Symbol.for("transactional-inbox.functions-by-type");
+
+type Functions = ReadonlyMap<string, unknown>;
+
+/** Returns what stands for the function of each type that a `byType` lists. Other handlers list none. */
+export const functionsByType = (handler: unknown): Functions =>
+  (handler as { readonly [functionsOf]?: Functions })[functionsOf] ?? new Map();
+
+function functionsIn(entries: readonly [string, unknown][], others: unknown): Functions {
+  const functions = new Map(functionsByType(others));
+  for (const [type, one] of entries) {
+    const handler = typeof one === "function" ? one : (one as TypeDefinition).handler;
+    // Each call of `injected` makes a new function for the same method.
+    const own = functionsByType(handler).get(type) ?? injectionOf(handler)?.name ?? handler;
+    if (!ignoresType(handler, type)) functions.set(type, own);
+  }
+  return functions;
+}
+
 /**
  * Makes one handler of several, and chooses by `message.type`. A payload that does not fit the schema of its type goes to
  * quarantine. Throws `invalid-option` for wrong arguments.
@@ -118,8 +137,10 @@ export function byType<Schemas, Context = HandlerContext, Data = unknown>(
     const lost = lostType(handler, message);
     return lost === undefined ? other(message, context) : quarantine(lostTypeText(lost, type));
   };
+  const functions = functionsIn(entries, options.others);
   return Object.assign(handler, {
-    [injection]: injectionIn(given, options as ByTypeOptions),
+    [injection]: injectionIn(given, options as ByTypeOptions, functions),
+    [functionsOf]: functions,
     [handledTypesOf]: types,
     [ignoresTypeOf](type: string): boolean {
       const one = named.get(nameOf(type)) ?? options.others;
@@ -156,6 +177,7 @@ function checked(type: string, given: unknown): TypeHandler {
 function injectionIn(
   given: readonly [string, TypeHandler][],
   { others }: ByTypeOptions,
+  functions: Functions,
 ): Injection | undefined {
   const all = [...given.map(([, one]) => (typeof one === "function" ? one : one.handler)), others];
   const name = all.map(injectionOf).find(Boolean)?.name;
@@ -167,7 +189,8 @@ function injectionIn(
         type,
         typeof one === "function" ? bound(one, provide) : { ...one, handler: bound(one.handler, provide) },
       ]);
-      return byType(Object.fromEntries(handlers), { others: bound(others, provide) });
+      const handler = byType(Object.fromEntries(handlers), { others: bound(others, provide) });
+      return Object.assign(handler, { [functionsOf]: functions });
     },
   };
 }

@@ -52,6 +52,7 @@ function formatOf(options: ProducerOption, payloadOfForm: "form" | "json"): Form
   return withParts(options, {
     name: "github",
     findsKey: true,
+    idsPerEndpoint: true,
     identityHeaders: ["x-github-delivery", "x-github-hook-id"],
     read(delivery) {
       const hook = headerValue(delivery.headers, "x-github-hook-id");

@@ -48,6 +48,7 @@ export function shopifyFormat(options: ProducerOption = {}): Format {
   return withParts(options, {
     name: "shopify",
     findsKey: true,
+    idsPerEndpoint: true,
     identityHeaders: ["x-shopify-webhook-id", "x-shopify-shop-domain"],
     read(delivery) {
       const shop = headerValue(delivery.headers, "x-shopify-shop-domain");
