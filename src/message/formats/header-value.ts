@@ -76,6 +76,15 @@ export function headerValue(
   return found;
 }
 
+/** Returns a header that is a number as text, even if the client has rounded it. That does not matter for a time in nanoseconds. */
+export function numberHeader(headers: unknown, name: string): string | undefined {
+  let found: string | undefined;
+  eachHeader(headers, (header, value) => {
+    if (typeof value === "number" && header.toLowerCase() === name.toLowerCase()) found = String(value);
+  });
+  return found;
+}
+
 /** Like `headerValue`, for a header that decides nothing: `undefined` if it cannot be read. */
 export function optionalHeader(headers: unknown, name: string): string | undefined {
   const value = headerValue(headers, name);
@@ -123,9 +132,9 @@ export function headerTexts(headers: unknown): Record<string, string> {
   return texts;
 }
 
-/** Adds one header, if it can be written as a string. */
+/** Adds one header, if it can be written as a string and has all its digits. */
 export function setHeader(texts: Record<string, string>, name: string, value: unknown): void {
-  const text = looseText(value);
+  const text = isRounded(value) ? undefined : looseText(value);
   if (text !== undefined) setText(texts, name, text);
 }
 
@@ -135,6 +144,10 @@ export function setText(texts: Record<string, string>, name: string, text: strin
     Object.defineProperty(texts, name, { value: text, enumerable: true, configurable: true, writable: true });
   } else texts[name] = text;
 }
+
+/** An AMQP client reads a 64-bit integer as a number, which has lost its last digits if it is beyond 2^53. */
+const isRounded = (value: unknown): boolean =>
+  Array.isArray(value) ? value.some(isRounded) : Number.isInteger(value) && !Number.isSafeInteger(value);
 
 function looseText(value: unknown): string | undefined {
   if (typeof value === "boolean") return String(value);

@@ -4,7 +4,7 @@ import { parsePointer } from "../json-pointer.ts";
 import { refuseOption } from "../../util/options/refuse-option.ts";
 import { showValue } from "../../util/show-value.ts";
 import { isFault, type RawDelivery } from "./format.ts";
-import { headerValue } from "./header-value.ts";
+import { headerValue, numberHeader } from "./header-value.ts";
 import { jsonField } from "./json-field.ts";
 import { fieldNames, headerNames } from "./no-id.ts";
 import { decodeJsonValue, isJsonNull } from "./json-value.ts";
@@ -68,7 +68,8 @@ export function headerPlace(name: string, option: string): Place {
     text,
     time(content) {
       // AMQP headers can be numbers, which the message has as text.
-      const found = headerValue(content.headers, name) ?? text(content);
+      const found =
+        headerValue(content.headers, name) ?? numberHeader(content.delivery?.headers, name) ?? text(content);
       if (isFault(found)) return "";
       return found === undefined || isJsonNull(found) ? undefined : decodeJsonValue(found) || undefined;
     },
