@@ -4,6 +4,7 @@ import { checkContent, checkIdentity, storableKey } from "./check-message.ts";
 import type { Fault, MessageCandidate } from "./check-message.ts";
 import { computeFingerprint, type Fingerprint, type FingerprintMode } from "./fingerprint.ts";
 import { formPayload } from "./form-payload.ts";
+import { mayHoldLargeInteger, parseKeepingDigits } from "./large-integers.ts";
 import type { Identity, Message, MessageInput, Received, RejectedMessage } from "./message.ts";
 import type { Origin } from "./origin.ts";
 import { rejectMessage } from "./reject-message.ts";
@@ -33,9 +34,14 @@ export function receiveMessage(input: MessageCandidate): Received {
 }
 
 /** `receiveMessage` for a payload that was already parsed with its envelope. `json` must equal `JSON.parse(payload)`. */
-export function receiveParsed(input: MessageCandidate, json: unknown): Received {
+export function receiveParsed(
+  input: MessageCandidate & { readonly payload: string },
+  json: unknown,
+): Received {
   const received = receiveMessage(input);
-  return received instanceof CheckedMessage ? received.parsedAs(json) : received;
+  return received instanceof CheckedMessage && !mayHoldLargeInteger(input.payload)
+    ? received.parsedAs(json)
+    : received;
 }
 
 /** Returns the same message with `data`, which the consumer's schema made from the payload. */
@@ -232,7 +238,7 @@ class CheckedMessage<Data> implements Message<Data> {
     const text = this.text();
     try {
       body.json =
-        text === null ? null : (JSON.parse(this.#formPayload(text) ?? withoutByteOrderMark(text)) as unknown);
+        text === null ? null : parseKeepingDigits(this.#formPayload(text) ?? withoutByteOrderMark(text));
     } catch (error) {
       // The parser's error is not the cause, because it quotes the payload. Some of its texts end with a position.
       const [, at] =

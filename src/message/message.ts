@@ -49,7 +49,7 @@ export interface Message<Data = unknown> extends Identity {
   readonly bytes: Uint8Array | null;
   /** The payload as text, or `null` if there is none. Throws `malformed` if it is not UTF-8. */
   text(): string | null;
-  /** The payload parsed as JSON, or `null` if there is none. Throws `malformed`. Parsed only once. */
+  /** The payload parsed as JSON, or `null` if there is none. An integer beyond 2^53 is a string of its digits. Throws `malformed`. Parsed only once. */
   json(): unknown;
   /** What the consumer's schema made of the payload, or `undefined` without a schema. */
   readonly data: Data;

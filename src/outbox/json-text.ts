@@ -1,4 +1,5 @@
 import { isDate } from "node:util/types";
+import { wasNumber } from "../message/large-integers.ts";
 import { showValue } from "../util/show-value.ts";
 
 /** Thrown for a value that JSON cannot hold. The message says where it is, but not what it contains. */
@@ -6,7 +7,10 @@ export class NotJsonError extends Error {
   override readonly name = "NotJsonError";
 }
 
-/** Writes a value as JSON. Throws `NotJsonError` if `JSON.stringify` would leave something out or replace it by null. */
+/**
+ * Writes a value as JSON. A large integer in an object from `message.json()` becomes a number again, as its sender wrote it. Throws
+ * `NotJsonError` if `JSON.stringify` would leave something out or replace it by null.
+ */
 export function jsonText(json: unknown): string {
   const paths = new WeakMap<object, string>();
 
@@ -19,7 +23,7 @@ export function jsonText(json: unknown): string {
       throw new NotJsonError(`JSON cannot hold ${kindOf(given)}, which is at ${showValue(path, 200)}.`);
     }
     if (typeof value === "object" && value !== null) paths.set(value, path);
-    return value;
+    return wasNumber(this, key, value) ? JSON.rawJSON(value) : value;
   }
 
   try {

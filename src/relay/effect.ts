@@ -1,10 +1,10 @@
 import { InboxError } from "../errors.ts";
+import { parseEffectJson } from "../message/large-integers.ts";
 import { showValue } from "../util/show-value.ts";
 import { decodeUtf8, withoutByteOrderMark } from "../message/utf8.ts";
 import { digestToSend } from "../store/converted-effect.ts";
 import { familyDigest } from "../store/effects/shared-ids.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
-import { parseJson } from "../util/parse-json.ts";
 import type { AsJson } from "./as-json.ts";
 
 /** An effect as its destination gets it. `Json`: the type of the `json` that it was requested with. */
@@ -37,7 +37,7 @@ export interface Effect<Json = unknown> {
   readonly attempt: number;
   /** The payload as strict UTF-8, `null` for none. Throws `malformed` for other bytes. */
   text(): string | null;
-  /** The payload through JSON.parse, `null` for none. Throws `malformed`. */
+  /** The payload through JSON.parse, `null` for none. An integer that would lose digits is a string. Throws `malformed`. */
   json(): AsJson<Json>;
 }
 
@@ -85,7 +85,7 @@ export function effectOf(destination: string, taken: TakenEffect): Effect {
     text,
     json() {
       // The error of JSON.parse quotes the payload.
-      const json = parseJson(withoutByteOrderMark(text() ?? "null"));
+      const json = parseEffectJson(withoutByteOrderMark(text() ?? "null"));
       if (json === undefined) throw malformed(id, "JSON");
       return json;
     },

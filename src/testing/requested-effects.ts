@@ -1,7 +1,7 @@
+import { parseEffectJson } from "../message/large-integers.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
 import { query, type StoreCore } from "../store/connection.ts";
 import { storedBody, type BodyRow } from "../store/sealer.ts";
-import { parseJson } from "../util/parse-json.ts";
 
 /** An effect that was committed and has not been sent, as plain data. */
 export interface RequestedEffect {
@@ -63,7 +63,7 @@ async function effectOf({ sealer }: StoreCore, row: EffectRow): Promise<Requeste
     type,
     headers: { ...headers },
     payload: text ?? payload,
-    json: parseJson(text ?? ""),
+    json: parseEffectJson(text ?? ""),
     dueAt: dueMs === undefined ? undefined : new Date(Number(dueMs)),
   };
 }

@@ -1,7 +1,9 @@
 import { invalidOption } from "../../errors.ts";
 import { checkPayload } from "../../message/check-message.ts";
-import { asArrived, receiveMessage } from "../../message/create-message.ts";
+import { addNotes, asArrived, receiveMessage } from "../../message/create-message.ts";
+import { roundedForms } from "../../message/large-integers.ts";
 import type { MessageInput, Received } from "../../message/message.ts";
+import type { PayloadNotes } from "../../message/same-payload.ts";
 import { jsonText, type NotJsonError } from "../../outbox/json-text.ts";
 import type { Given, JsonMessageInput } from "../given.ts";
 
@@ -14,7 +16,24 @@ export function receive(given: Given): Received {
   const input = isJsonInput(given) ? withPayload(given) : given;
   const fault = checkPayload(input.payload);
   if (fault !== undefined) throw invalidOption(fault.text);
-  return receiveMessage(input);
+  const received = receiveMessage(input);
+  if (typeof input.payload === "string") noteRoundedForms(received, input.payload, input !== given);
+  return received;
+}
+
+/**
+ * A handler may forward a body under this release and under one that rounds large integers, and both copies must count as one. That release
+ * only knows its own form, so the fingerprint of that form is stored. A bare number in a `payload` has never been rounded.
+ */
+function noteRoundedForms(received: Received, payload: string, isJson: boolean): void {
+  if (!(isJson ? /\d{16}/ : /"-?\d{16}/).test(payload)) return;
+  const forms = roundedForms(payload);
+  const notes: PayloadNotes = {
+    // Another process may have stored the first copy.
+    otherPayloads: () => [...forms, ...roundedForms(payload, "all")],
+    comparedPayload: isJson && forms.length > 0 ? () => Buffer.from(forms[0]!) : undefined,
+  };
+  addNotes(received, notes);
 }
 
 // A caller's object may have a member `json` of its own beside the payload.

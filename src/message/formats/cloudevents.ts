@@ -69,7 +69,9 @@ export function readCloudEvent(body: Uint8Array | string, context: CloudEventCon
     headers: headersOf(document, event),
   };
   const isParsed = typeof payload === "string" && payload === json;
-  const received = isParsed ? receiveParsed(candidate, event["data"]) : receiveMessage(candidate);
+  const received = isParsed
+    ? receiveParsed({ ...candidate, payload }, event["data"])
+    : receiveMessage(candidate);
   return isRejected(received) ? { ...received, bytes: bytes() } : received;
 }
 

@@ -1,4 +1,6 @@
 import { causes, hasCode } from "../../errors.ts";
+import { computeFingerprint } from "../../message/fingerprint.ts";
+import { roundedForms } from "../../message/large-integers.ts";
 import {
   bodyArray,
   byteaArray,
@@ -91,14 +93,23 @@ export async function sendStatement(
 ): Promise<Statement> {
   if (effects.length === 1) {
     const effect = effects[0]!;
-    const { digest, tenant, producer, id, key, type, time, fingerprint, delayMs, lifetimeMs } = effect;
+    const { digest, tenant, producer, id, key, type, time, delayMs, lifetimeMs } = effect;
     const queue = destinationQueue(effect.destination);
     const { headers, payload, keyId } = await sealer.seal({ consumer: queue, digest }, effect);
     const [delay, lifetime] = [delayMs, lifetimeMs].map((ms) =>
       ms === undefined ? ms : String(Math.round(ms)),
     );
     const names = [proof, queue, digest, tenant, producer, id, key, type, time?.toISOString()];
-    const values = [...names, headers, bodyArray([payload]), keyId, fingerprint, delay, lifetime, strict];
+    const values = [
+      ...names,
+      headers,
+      bodyArray([payload]),
+      keyId,
+      fingerprintsOf(effect),
+      delay,
+      lifetime,
+      strict,
+    ];
     return { text: inSchema(sendingOne.sql, schema), values: values.map((value) => value ?? null) };
   }
   const bodies = await Promise.all(
@@ -121,13 +132,17 @@ export async function sendStatement(
       textArray(bodies.map(({ headers }) => headers)),
       bodyArray(bodies.map(({ payload }) => payload)),
       nullableTextArray(bodies.map(({ keyId }) => keyId)),
-      byteaArray(effects.map(({ fingerprint }) => fingerprint)),
+      byteaArray(effects.map(fingerprintsOf)),
       nullableNumberArray(effects.map(({ delayMs }) => delayMs)),
       nullableNumberArray(effects.map(({ lifetimeMs }) => lifetimeMs)),
       strict,
     ],
   };
 }
+
+/** An effect's own fingerprint, followed by those of its rounded forms. The SQL function `same_payload` compares them. */
+const fingerprintsOf = ({ fingerprint, payload }: NewEffect): string =>
+  roundedForms(payload).reduce((all, form) => all + computeFingerprint("b", form).digest, fingerprint);
 
 /** The digest of the effect for which a strict statement failed; `undefined` for any other error. */
 export function conflictIn(error: unknown): string | undefined {

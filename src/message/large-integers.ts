@@ -1,0 +1,89 @@
+// `JSON.parse` rounds an integer beyond 2^53, so a handler gets such an integer as a string of its digits.
+
+const sixteenDigits = /\d{16}/;
+/** Leaves out fractions, and most digits inside strings. */
+const longNumber = /(?:^|[\s:,[])-?\d{16}/;
+
+const isLarge = (text: unknown): text is string =>
+  typeof text === "string" && /^-?[1-9]\d{15,}$/.test(text) && !Number.isSafeInteger(Number(text));
+
+/** Whether a JSON text may hold an integer beyond 2^53. The first test is the faster one. */
+export const mayHoldLargeInteger = (text: string): boolean =>
+  sixteenDigits.test(text) && longNumber.test(text);
+
+/** For each parsed object or array: the strings that were numbers in the text, by their keys. */
+const numbersIn = new WeakMap<object, Map<string, string>>();
+
+/**
+ * The large integers that this process has parsed last, rounded. A handler may have copied them into other objects. A body can also have the
+ * same digits as a string, as in `id` and `id_str`, which is noted as `key:number`.
+ */
+const recent = new Set<number | string>();
+const mostRecent = 100_000;
+
+function remember(entry: number | string): void {
+  recent.delete(entry);
+  recent.add(entry);
+  if (recent.size <= mostRecent) return;
+  for (const oldest of recent.values().take(mostRecent / 2)) recent.delete(oldest);
+}
+
+/** Like `JSON.parse`, but an integer beyond 2^53 becomes a string of its digits. */
+export function parseKeepingDigits(text: string): unknown {
+  if (!mayHoldLargeInteger(text)) return JSON.parse(text);
+  return JSON.parse(text, function (this: object, key, value: unknown, { source }) {
+    if (isLarge(value)) remember(`${key}:${Number(value)}`);
+    if (typeof value !== "number" || !isLarge(source)) return value;
+    remember(value);
+    numbersIn.set(this, (numbersIn.get(this) ?? new Map<string, string>()).set(key, source));
+    return source;
+  });
+}
+
+/** Parses an effect's body, or returns `undefined` if it is not JSON. A number that the program wrote stays a number, because it prints the same. */
+export function parseEffectJson(text: string): unknown {
+  try {
+    if (!mayHoldLargeInteger(text)) return JSON.parse(text);
+    return JSON.parse(text, (_key, value: unknown, { source }) =>
+      isLarge(source) && source !== String(value) ? source : value,
+    );
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether a member of an object from `parseKeepingDigits` was a number in the text, and is unchanged. */
+export const wasNumber = (holder: object, key: string, value: unknown): value is string =>
+  typeof value === "string" && numbersIn.get(holder)?.get(key) === value;
+
+/**
+ * Returns a JSON text as a handler writes it under releases up to 0.12.0, which round large integers: first with numbers, and then with
+ * `String(number)`. Both must count as the same payload. `which`: the integers to round. Returns nothing if the text has none of them.
+ */
+export function roundedForms(
+  payload: Uint8Array | string | null,
+  which: "parsed here" | "all" = "parsed here",
+): readonly string[] {
+  if ((recent.size === 0 && which !== "all") || payload === null) return [];
+  const text = typeof payload === "string" ? payload : Buffer.from(payload).toString();
+  if (!sixteenDigits.test(text)) return [];
+  let isFound = false;
+  const rounded = (write: (rounded: number) => unknown): string =>
+    JSON.stringify(
+      JSON.parse(text, (key, value: unknown) => {
+        const number = isLarge(value) ? Number(value) : value;
+        if (typeof number !== "number") return value;
+        const wasParsed = recent.has(number) && (number === value || !recent.has(`${key}:${number}`));
+        if (!wasParsed && which !== "all") return value;
+        isFound = true;
+        return number === value ? value : write(number);
+      }),
+    );
+  try {
+    const withNumbers = rounded(Number);
+    return isFound ? [withNumbers, rounded(String)] : [];
+  } catch {
+    // It is not JSON.
+    return [];
+  }
+}
