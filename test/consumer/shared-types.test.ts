@@ -69,6 +69,7 @@ const allowed: Record<string, [Parts, Parts?]> = {
   ],
   "two tenants": [ofStripe, { ...ofStripe, tenant: "north" }],
   "two producers": [ofStripe, { webhook: stripe({ secret, producer: "connect" }) }],
+  "a producer for each queue": [{ format: formats.rabbitmq({ producer: (queue) => queue }) }],
   "two senders": [ofStripe, { webhook: paddle({ secret }) }],
   "two custom formats": [
     { format: formats.custom(() => ({ producer: "shop", id: "1" })) },

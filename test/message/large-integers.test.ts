@@ -46,7 +46,7 @@ const deliveries: Record<string, [Format, string, object?]> = {
     `{"id":"1","source":"s","account":"1","detail-type":"t","detail":${body}}`,
   ],
   S3: [toFormat("s3"), `{"Records":[{"eventName":"put",${s3},"n":${large}}]}`],
-  SNS: [formats.sns(formats.json({ producer: "shop", idPath: "/id" })), JSON.stringify(sns)],
+  SNS: [formats.sqs({ producer: "shop", idPath: "/id" }), JSON.stringify(sns)],
   "Debezium's outbox": [formats.debeziumOutbox({ producer: "shop" }), JSON.stringify(body), { id: "1" }],
   SendGrid: [sendgrid.format({ secret: "" }), `[{"sg_event_id":"1","event":"open","n":${large}}]`],
   Meta: [

@@ -146,9 +146,7 @@ for (const name of [
     await startWith(paying("with"), { orm });
     await startWith(paying("without"), { orm: false });
     await startWith(paying("declared").with({ orm }));
-    await startWith(
-      defineConsumer({ name: "sender", pool, schema, destinations: { mail: () => "sent" as const } }),
-    );
+    await startWith(defineConsumer({ name: "sender", pool, schema, destinations: { mail: () => sent() } }));
     await until(effects, ({ done }) => done === 3);
   });
 }

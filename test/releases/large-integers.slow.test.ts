@@ -54,7 +54,7 @@ test("a forwarded body is no conflict across an upgrade or a rollback", async (t
       release.defineConsumer({
         ...options,
         routes: { orders: { handler: (message, context) => work(message, context as never) } },
-        destinations: { erp: () => "sent" as const },
+        destinations: { erp: () => release.sent() },
       }),
     );
   const consumers = new Map([released, current].map((release) => [release, open(release)]));
