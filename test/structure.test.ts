@@ -416,6 +416,8 @@ const sharedState: Readonly<Record<string, string>> = {
   "relay/fit-trace: warned": "a process warns once for each destination",
   "inbox/crash/lost-connection: running": "a crash of the server ends the connections of every route",
   "message/json-meaning: openKeys": "scratch space of one synchronous call",
+  "message/large-integers: recent":
+    "a string does not show that it was parsed from a number, and any consumer may forward it",
   "observe/events: listeners": "subscriptions are for the whole process",
   "observe/log: anySeals": "a listener sees the messages of all consumers",
   "observe/log: unflushed": "written when the process exits",

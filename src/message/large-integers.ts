@@ -1,15 +1,28 @@
 // `JSON.parse` rounds an integer beyond 2^53, so a handler gets such an integer as a string of its digits.
 
-const sixteenDigits = /\d{16}/;
-/** Leaves out fractions, and most digits inside strings. */
-const longNumber = /(?:^|[\s:,[])-?\d{16}/;
+/**
+ * Returns where the next 16 digits in a row begin, or -1. It reads about every 16th character. A regular expression would take as long as
+ * parsing the text.
+ */
+export function indexOfLongDigits(text: string, from = 0): number {
+  for (let start = from; start + 16 <= text.length;) {
+    let at = start + 15;
+    while (at >= start && text.charCodeAt(at) >= 0x30 && text.charCodeAt(at) <= 0x39) at--;
+    if (at < start) return start;
+    start = at + 1;
+  }
+  return -1;
+}
 
 const isLarge = (text: unknown): text is string =>
   typeof text === "string" && /^-?[1-9]\d{15,}$/.test(text) && !Number.isSafeInteger(Number(text));
 
-/** Whether a JSON text may hold an integer beyond 2^53. The first test is the faster one. */
-export const mayHoldLargeInteger = (text: string): boolean =>
-  sixteenDigits.test(text) && longNumber.test(text);
+/** Whether a JSON text may hold an integer beyond 2^53. Fractions, and most digits inside strings, do not count. */
+export function mayHoldLargeInteger(text: string): boolean {
+  for (let at = indexOfLongDigits(text); at >= 0; at = indexOfLongDigits(text, at + 16))
+    if (/(?:^|[\s:,[])-?$/.test(text.slice(Math.max(at - 2, 0), at))) return true;
+  return false;
+}
 
 /** For each parsed object or array: the strings that were numbers in the text, by their keys. */
 const numbersIn = new WeakMap<object, Map<string, string>>();
@@ -66,7 +79,7 @@ export function roundedForms(
 ): readonly string[] {
   if ((recent.size === 0 && which !== "all") || payload === null) return [];
   const text = typeof payload === "string" ? payload : Buffer.from(payload).toString();
-  if (!sixteenDigits.test(text)) return [];
+  if (indexOfLongDigits(text) < 0) return [];
   let isFound = false;
   const rounded = (write: (rounded: number) => unknown): string =>
     JSON.stringify(

@@ -23,6 +23,13 @@ test("an integer from 2^53 on is a string of its digits, wherever it stands", ()
   assert.deepEqual(jsonOf(`payload=${encodeURIComponent(`{"id":${large}}`)}`, form), { id: large });
 });
 
+test("finds a large integer at every position, also behind other long digits", () => {
+  for (let length = 0; length < 40; length++) {
+    const before = "7".repeat(length);
+    assert.deepEqual(jsonOf(`["${before}",9007199254740993]`), [before, "9007199254740993"]);
+  }
+});
+
 test("all other values are those of JSON.parse", () => {
   const text = `{"a":[9007199254740991,-9007199254740991,0.30000000000000004,1e21,${large}.5,"x: ${large}"],"__proto__":1}`;
   assert.deepEqual(jsonOf(text), JSON.parse(text));

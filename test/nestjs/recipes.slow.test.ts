@@ -8,7 +8,7 @@ import { NestFactory } from "@nestjs/core";
 import { ClsModule, ClsService } from "nestjs-cls";
 import type pg from "pg";
 import { DataSource } from "typeorm";
-import { defineConsumer, sql, type MessageHandler } from "../../src/index.ts";
+import { defineConsumer, sent, sql, type MessageHandler } from "../../src/index.ts";
 import {
   ConsumerModule,
   injected,

@@ -1,7 +1,7 @@
 import { invalidOption } from "../../errors.ts";
 import { checkPayload } from "../../message/check-message.ts";
 import { addNotes, asArrived, receiveMessage } from "../../message/create-message.ts";
-import { roundedForms } from "../../message/large-integers.ts";
+import { indexOfLongDigits, roundedForms } from "../../message/large-integers.ts";
 import type { MessageInput, Received } from "../../message/message.ts";
 import type { PayloadNotes } from "../../message/same-payload.ts";
 import { jsonText, type NotJsonError } from "../../outbox/json-text.ts";
@@ -26,7 +26,7 @@ export function receive(given: Given): Received {
  * only knows its own form, so the fingerprint of that form is stored. A bare number in a `payload` has never been rounded.
  */
 function noteRoundedForms(received: Received, payload: string, isJson: boolean): void {
-  if (!(isJson ? /\d{16}/ : /"-?\d{16}/).test(payload)) return;
+  if (indexOfLongDigits(payload) < 0 || !(isJson || /"-?\d{16}/.test(payload))) return;
   const forms = roundedForms(payload);
   const notes: PayloadNotes = {
     // Another process may have stored the first copy.

@@ -254,9 +254,19 @@ test("explain tells a message that was superseded while it waited, and retiring 
   assert.equal(await count("entity"), 1);
 });
 
+test("versions beyond 2^53 are compared with all their digits", async (t) => {
+  const { inbox } = await openPrices(t);
+  const outcomes: string[] = [];
+  for (const digits of ["9007199254740992", "9007199254740993", "9007199254740992"]) {
+    const message = price("a", JSON.rawJSON(digits) as never, `v${outcomes.length}`);
+    outcomes.push((await inbox.process(message, record)).outcome);
+  }
+  assert.deepEqual(outcomes, ["applied", "applied", "superseded"]);
+});
+
 test("a message without a usable entity or version goes to quarantine, and says why", async (t) => {
   const { inbox, inboxWith, quarantined } = await openPrices(t);
-  const versionsGiven = [1.5, "x", "", null, 2 ** 53, "9223372036854775808", {}];
+  const versionsGiven = [1.5, "x", "", null, 1e21, "9223372036854775808", {}];
   const texts: string[] = [];
   for (const version of versionsGiven) {
     const { outcome, error } = await inbox.process(price("a", version as number, `v${texts.length}`), record);
