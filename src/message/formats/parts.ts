@@ -175,7 +175,7 @@ function readParts(received: Received, content: Content, places: Places): Receiv
   const message = changeMessage(received, { ...found, tenant: found.tenant ?? received.tenant });
   if (isRejected(message)) return message;
   if (places.key !== undefined && key === undefined) {
-    const warning = `A message has no key in ${places.key.name}, so it is handled in any order.`;
+    const warning = `A message has no key in ${places.key.name}, so it does not wait for related messages.`;
     addNotes(message, { warning });
   }
   return places.time === undefined ? message : readSentTime(message, content, places.time);

@@ -42,7 +42,7 @@ test("the source of docs/sources/kafka.md with kafkajs applies a record, and wri
   const at = await testTopic(t);
   if (at === undefined) return;
   const database = await exampleDatabase(t);
-  await at.publish([{ id: "e1", value }]);
+  await at.publish([{ id: "e1", key: "a", value }]);
   const env = { KAFKA_BROKER: at.brokers[0]!, TOPIC: at.topic };
   const example = kafkajs.replace('groupId: "accounting"', `groupId: ${JSON.stringify(at.groupId)}`);
   // kafkajs itself sets a timer with a negative delay.
