@@ -129,7 +129,7 @@ export const standardWebhooks: Sender = defineSender(ofStandardWebhooks);
  *
  * @remarks
  * While you move from one kind to the other, a thin event names its snapshot in `snapshot_event`, which you can store in a
- * unique column. A failed `issuing_authorization.request` leaves no fallback copy, because Stripe acts on the response.
+ * unique column. An `issuing_authorization.request` is never stored, because Stripe acts on the response.
  */
 export const stripe: Sender = defineSender(ofStripe);
 /**

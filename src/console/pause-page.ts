@@ -9,7 +9,7 @@ import { notice, type Page } from "./page.ts";
 import { link, type Visit } from "./visit.ts";
 
 const whereTheyWait =
-  "New messages wait at the broker. A route with a sender or with keepFailed stores its webhooks. Any other route answers 503 and stores nothing, so its sender must repeat them.";
+  "New messages wait at the broker. Webhooks are stored. A route whose callers act on its answer, as with keepFailed: false, answers 503 and stores nothing.";
 
 const whatHappens = {
   consumer: `Within two seconds, no process starts a handler any more. ${whereTheyWait} The pause lasts until someone resumes the consumer.`,

@@ -7,8 +7,6 @@ import { isNotTaken, notTakenResult } from "../inbox/handlers/ignoring.ts";
 import { notesOf } from "../message/create-message.ts";
 import { requestStateOf } from "../inbox/stored-webhooks/request-state.ts";
 import type { Message } from "../message/message.ts";
-import { senderIn } from "../message/senders/sender.ts";
-import type { Log } from "../observe/log.ts";
 import { isThenable } from "../util/is-thenable.ts";
 import type { Exchange, Keeping } from "../webhooks/exchange.ts";
 import { withRequest } from "../webhooks/read/served-request.ts";
@@ -18,27 +16,15 @@ import { isResponse } from "../webhooks/answer/stored-response.ts";
 export interface Binding {
   /** Returns the request of a message whose sender is not waiting any more, if it had one. */
   readonly requestOf: (message: Message) => Request | undefined;
-  /**
-   * What a response with a status from 300 to 499 means. `fails`: the sender will repeat the message, so nothing is committed. `warns`: the
-   * same is true, but the route was released with committing it. `commits`: it is the caller's final answer.
-   */
-  readonly refusal: "fails" | "warns" | "commits";
+  /** Whether a response with a status from 300 to 499 commits. That is the final answer to a request with an Idempotency-Key. */
+  readonly commitsRefusal: boolean;
   /** Whether a response is the result of a call, such as `process`. */
   readonly returnsResponse: boolean;
-  readonly log: Log;
   /** Whether a waiting request is for this handler. */
   readonly isOwn?: ((exchange: Exchange) => boolean) | undefined;
   /** Says how to store the response to a message whose sender is not waiting, for its repeat. */
   readonly keepingOf?: ((message: Message) => Keeping | undefined) | undefined;
 }
-
-const halfDone =
-  "The sender takes that as a failure, and sends the webhook again. But the handler's changes are committed, and it will not run again. " +
-  "Throw an error to roll them back, or return a 2xx status. A route with a sender, such as webhook: stripe({ secret }), rolls them back.";
-
-/** Chooses `Binding.refusal` for the options of a webhook. Only a webhook's sender repeats what was refused. */
-export const refusalOf = (options: object | undefined, isWebhook: boolean): Binding["refusal"] =>
-  !isWebhook ? "commits" : senderIn(options) === undefined ? "warns" : "fails";
 
 /**
  * Returns the one function that the inbox calls for a handler, however a message came. It gives the handler its request, and reads a
@@ -87,15 +73,18 @@ export const bindBatch =
     whenSettled(handleBatch(...given), (value) => readResult(value, binding, true));
 
 /** Throws if the result is a response which says that the handler has failed. */
-function readResult(value: unknown, { refusal, returnsResponse, log }: Binding, isOfCall: boolean): unknown {
+function readResult(
+  value: unknown,
+  { commitsRefusal, returnsResponse }: Binding,
+  isOfCall: boolean,
+): unknown {
   if (!isResponse(value)) return value;
   const { status } = value;
-  if (status < 200 || status > (refusal === "fails" ? 299 : 499)) {
+  if (status < 200 || status > 499) {
     const text = `A handler returned a response with status ${status}, so nothing is committed. Throw an error instead, so that the log shows the cause.`;
-    throw new (status > 299 && status < 500 ? Refused : InboxError)("handler-failed", text);
+    throw new InboxError("handler-failed", text);
   }
-  if (status > 299 && refusal === "warns")
-    log.warnOnce(`A handler has answered a webhook with the status ${status}. ${halfDone}`);
+  if (status > 299 && !commitsRefusal) throw new Refused(value);
   return returnsResponse && isOfCall ? value : undefined;
 }
 

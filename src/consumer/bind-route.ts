@@ -1,6 +1,6 @@
-import { bindBatch, bindHandler, refusalOf, type Binding } from "./bind-handler.ts";
-import { secretHeadersOf } from "../webhooks/http-options.ts";
-import { requestOf } from "../webhooks/keep/stored-request.ts";
+import { bindBatch, bindHandler, type Binding } from "./bind-handler.ts";
+import { secretNamesOf, type SecretNames } from "../webhooks/keep/request-secrets.ts";
+import { requestOf, withSecretHeaders } from "../webhooks/keep/stored-request.ts";
 import { mayHaveBeenRequest } from "../inbox/stored-webhooks/webhook-rules.ts";
 import type { Handler } from "../inbox/handler.ts";
 import { storedName } from "../inbox/routing/source-names.ts";
@@ -16,10 +16,7 @@ import type { AnyRoute } from "./check-definition.ts";
 import { messageView, throughView } from "./json-values.ts";
 
 /** What a route's receiver knows about the requests of its messages. */
-export interface Receiving extends Pick<Binding, "isOwn" | "keepingOf"> {
-  /** Returns the request of a sender that has repeated a stored message, and is waiting. */
-  readonly repeatOf: (message: Message) => Request | undefined;
-}
+export type Receiving = Pick<Binding, "isOwn" | "keepingOf">;
 
 /** What a route's definition means, without a database. */
 export interface ReadRoute {
@@ -62,20 +59,25 @@ export function routeOf(
     return stored !== undefined && isOwn(stored.source);
   }
 
+  // Not now, because only the receiver checks the values of a webhook's options.
+  let secrets: SecretNames | undefined;
+  const secretNames = (): SecretNames => (secrets ??= secretNamesOf(webhook!));
   const storedRequest = (message: Message): Request | undefined =>
-    webhook !== undefined && wasRequest(message) ? requestOf(message, secretHeadersOf(webhook)) : undefined;
+    webhook !== undefined && wasRequest(message) ? requestOf(message, secretNames()) : undefined;
   const view = messageView(name, definition.decodeJsonValues, log);
 
   function bind(given: Handler, receiving?: Receiving): Handler {
     const binding: Binding = {
-      requestOf: (message) => receiving?.repeatOf(message) ?? storedRequest(message),
+      requestOf: storedRequest,
       isOwn: receiving?.isOwn,
       keepingOf: receiving?.keepingOf,
-      refusal: refusalOf(webhook, isWebhook),
+      commitsRefusal: choice === "idempotency-key",
       returnsResponse: (definition.keepResults ?? keepResults) !== true,
-      log,
     };
-    const handler = throughView(given, view);
+    const handler = throughView(
+      given,
+      isWebhook ? (message) => withSecretHeaders(view(message), secretNames()) : view,
+    );
     return typeof handler === "function"
       ? bindHandler(handler, binding)
       : { handleBatch: bindBatch(handler.handleBatch.bind(handler), binding) };

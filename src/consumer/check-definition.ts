@@ -6,6 +6,7 @@ import { senderIn } from "../message/senders/sender.ts";
 import { showValue } from "../util/show-value.ts";
 import { checkOptions, checkValues } from "../util/options/option-rules.ts";
 import { refuseUnknownNames } from "../util/options/unknown-names.ts";
+import { sendersOf } from "../webhooks/http-options.ts";
 import { readDeadLetters } from "./dead-letters.ts";
 import {
   consumerRules,
@@ -111,6 +112,15 @@ function checkWebhook({ format, handler }: AnyRoute, webhook: Webhook): void {
   else if ((webhook.verify ?? webhook.principal ?? chosen) === undefined)
     throw invalidOption(
       "A webhook needs verify. Otherwise anyone could send messages. Set verify: false if a proxy in front of it checks requests.",
+    );
+  if (format === "idempotency-key" || webhook.receiver !== undefined || webhook.keepFailed !== undefined)
+    return;
+  const read = toFormat(format);
+  if (read.name !== "as4" && sendersOf(webhook, read).length === 0)
+    throw invalidOption(
+      "Without a sender preset, only you know what must become of a request that fails. Add one of these lines to webhook:\n" +
+        "  keepFailed: true, // Store it, and apply it later. For a notification, as of a payment.\n" +
+        "  keepFailed: false, // Never apply it later. For a caller that acts on your answer, such as a sign-in hook.",
     );
 }
 

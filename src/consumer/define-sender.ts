@@ -85,7 +85,6 @@ function webhookOf(sender: SenderDefinition, options: SenderOptions): Webhook {
   const formatOptions = Object.keys(among(ofFormat));
   const chosen: ChosenSender = { sender, format, secret, toleranceMs, needed, formatOptions };
   const preset = {
-    ...(!sender.repeats && { keepFailed: true }),
     storeAfterMs: storeAfterMsOf(sender),
     settledStatus: sender.deliveredStatus,
     maxBodyBytes: sender.maxBodyBytes,

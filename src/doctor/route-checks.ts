@@ -39,7 +39,7 @@ export const routeChecks = {
     return ifAny(parts, (list) => ({
       problem: `Valid requests were turned away by ${list}, which has taken nothing since.`,
       why: "They were answered with an error and not stored, so their sender must repeat them. It may have given up.",
-      fix: "When the pause or the outage is over, let the sender deliver them again. To have webhooks stored during a pause, set keepFailed: true. This shows the counts:",
+      fix: "When the pause or the outage is over, let the sender deliver them again. This shows the counts:",
       commands: ["inbox status"],
     }));
   },

@@ -8,6 +8,10 @@ export const credentialHeaders: readonly string[] = [
   "x-api-key",
 ];
 
+/** Whether the name of a header or a query parameter is that of a credential. `key` alone is not, because it also names ids and types. */
+export const looksSecret = (name: string): boolean =>
+  /token|secret|passw(or)?d|api[-_]?key|jwt|authorization$|^(set-)?cookie$/i.test(name);
+
 const isCredential = (name: string): boolean => credentialHeaders.includes(name.toLowerCase());
 
 /** Drops those headers. A receiver has done so for a webhook already, but a broker's message may still have some. */

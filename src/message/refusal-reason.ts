@@ -44,7 +44,7 @@ export type TurnAwayReason = Extract<RefusalReason, "paused" | "database-unavail
 
 /** What operators must know about a pause. */
 export const turnAwayAdvice =
-  "A webhook route without a sender answers 503 during a pause, and stores nothing. Its sender must repeat those requests after the resume. To have webhooks stored instead, set keepFailed: true.";
+  "A route whose callers act on its answer, as with keepFailed: false, answers 503 during a pause, and stores nothing. They must repeat those requests after the resume.";
 
 /** Whether a scanner that knows nothing about the sender is refused for this reason. */
 export const isStray = (reason: RefusalReason): boolean =>

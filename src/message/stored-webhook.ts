@@ -19,6 +19,8 @@ export interface StoredRequest {
   readonly url: string;
   /** The request's headers that the message lacks. `undefined`: not known. */
   readonly dropped: readonly string[] | undefined;
+  /** The query parameters that `url` lacks, because they are secret. */
+  readonly secretParameters: readonly string[];
   /** The receiver that stored it. Under any other source, someone has only forwarded the header. `undefined`: not known. */
   readonly source: string | undefined;
   /** See `FormatNotes.sentInOrder`. */
@@ -36,12 +38,25 @@ export interface WebhookRequest {
   readonly request: Pick<Request, "method" | "url" | "headers">;
   /** The stored name of its receiver. */
   readonly source: string;
+  readonly secrets: RequestSecrets | undefined;
+}
+
+/** The credentials of a request. They are never stored. */
+export interface RequestSecrets {
+  /** The secret headers that its format has got. */
+  readonly headers: ReadonlyMap<string, string>;
+  /** The names of its secret query parameters. */
+  readonly parameters: readonly string[];
+  /** Its URL without them. */
+  readonly url: string;
+  /** Whether a handler has read a credential. Only a repeat can apply the webhook then. */
+  wereRead: boolean;
 }
 
 /** The headers to store with a webhook. It gets one more, whichever way it comes to be stored. */
 export function headersToStore(
   message: Message,
-  { request, source }: WebhookRequest,
+  { request, source, secrets }: WebhookRequest,
   isCopy: boolean | undefined,
 ): Message["headers"] {
   const { headers } = message;
@@ -49,8 +64,14 @@ export function headersToStore(
   const dropped = [...request.headers].flatMap(([name, value]) =>
     headers[name] === value || name === requestHeader ? [] : [name],
   );
-  const more = JSON.stringify({ source, dropped, sentInOrder, isCopy });
-  return { ...headers, [requestHeader]: `${request.method} ${request.url} ${more}` };
+  const more = JSON.stringify({
+    source,
+    dropped,
+    secretParameters: secrets?.parameters,
+    sentInOrder,
+    isCopy,
+  });
+  return { ...headers, [requestHeader]: `${request.method} ${secrets?.url ?? request.url} ${more}` };
 }
 
 /**
@@ -60,8 +81,8 @@ export function headersToStore(
 export function asReplayed(message: Message): Received {
   const request = requestIn(message);
   if (request === undefined) return message;
-  const { method, url, source, dropped } = request;
-  const header = `${method} ${url} ${JSON.stringify({ source, dropped, isReplayed: true })}`;
+  const { method, url, source, dropped, secretParameters } = request;
+  const header = `${method} ${url} ${JSON.stringify({ source, dropped, secretParameters, isReplayed: true })}`;
   return changeMessage(message, { headers: { ...message.headers, [requestHeader]: header } });
 }
 
@@ -76,11 +97,15 @@ export function requestIn({ headers }: Message): StoredRequest | undefined {
   const [method = "", url, ...rest] = headers[requestHeader]?.split(" ") ?? [];
   if (url === undefined) return undefined;
   const more = jsonOf(rest.join(" "));
-  const dropped = property(more, "dropped");
+  const namesIn = (name: string): string[] | undefined => {
+    const names = property(more, name);
+    return Array.isArray(names) ? names.map(String) : undefined;
+  };
   return {
     method,
     url,
-    dropped: Array.isArray(dropped) ? dropped.map(String) : undefined,
+    dropped: namesIn("dropped"),
+    secretParameters: namesIn("secretParameters") ?? [],
     source: propertyText(more, "source"),
     sentInOrder: property(more, "sentInOrder") === true,
     keepsOrder: property(more, "keepsOrder") === true,

@@ -1,7 +1,8 @@
 import { InboxError } from "../errors.ts";
 import { pointerTree } from "../message/json-pointer.ts";
 import { readJson } from "../message/json-document.ts";
-import { unsignedHeader } from "../message/stored-webhook.ts";
+import { looksSecret } from "../message/credential-headers.ts";
+import { requestHeader, unsignedHeader } from "../message/stored-webhook.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
 import { hide, mask, putBack } from "./hidden-parts.ts";
 import { echoPattern } from "../message/hide-echo.ts";
@@ -34,26 +35,17 @@ export interface RedactionOptions {
    * If you set it, Adyen's unsigned fields are hidden too.
    */
   readonly redact?: readonly string[] | undefined;
-  /** Names of redacted headers. Headers with credentials, such as authorization and cookie, always are. */
+  /** Names of redacted headers. Headers with credentials always are, such as authorization, cookie, and each name with "token", "secret" or "password". */
   readonly redactHeaders?: readonly string[] | undefined;
 }
-
-// The last one holds the URL of a stored webhook, whose query may have a token.
-const credentials = [
-  "authorization",
-  "proxy-authorization",
-  "cookie",
-  "set-cookie",
-  "x-api-key",
-  "inbox-request",
-];
 
 /** Throws `invalid-option` unless `redact` has JSON pointers. */
 export function createRedaction({ redact = [], redactHeaders = [] }: RedactionOptions): Redaction {
   const root = pointerTree(redact, "redact");
   // Pointers cannot reach into this header, and it holds parts of the same event.
   const withPayload = root.children.size > 0 ? [unsignedHeader] : [];
-  const names = new Set([...credentials, ...withPayload, ...redactHeaders].map((name) => name.toLowerCase()));
+  // Earlier releases have stored the URL of a webhook with all of its query.
+  const names = new Set([requestHeader, ...withPayload, ...redactHeaders].map((name) => name.toLowerCase()));
   return {
     namesParts: root.children.size > 0,
     echo: root.children.size > 0 ? echoPattern(root) : undefined,
@@ -74,7 +66,10 @@ export function createRedaction({ redact = [], redactHeaders = [] }: RedactionOp
     },
     headers: (headers) =>
       Object.fromEntries(
-        Object.entries(headers).map(([name, value]) => [name, names.has(name.toLowerCase()) ? "***" : value]),
+        Object.entries(headers).map(([name, value]) => [
+          name,
+          looksSecret(name) || names.has(name.toLowerCase()) ? "***" : value,
+        ]),
       ),
   };
 }

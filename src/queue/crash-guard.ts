@@ -7,6 +7,7 @@ import {
   closeWorker,
   forgetOldWorkers,
   heartbeat,
+  leasedProcesses,
   type HealthNote,
   type InTransaction,
 } from "../store/workers/heartbeat.ts";
@@ -17,6 +18,7 @@ import {
   markSuspects,
   type SuspectHistories,
 } from "../store/workers/suspects.ts";
+import { hasEnded } from "../util/process-name.ts";
 import { createGate } from "./gate.ts";
 import { RunningNotes } from "./running-notes.ts";
 
@@ -49,6 +51,9 @@ export interface Death {
 
 /** The most suspects that run in a group. */
 export const largestGroup = 20;
+
+/** Senders repeat a webhook for the first time within about an hour. */
+const recentMs = 7_200_000;
 
 export interface CrashGuardParts {
   readonly store: StoreCore;
@@ -88,6 +93,8 @@ export class CrashGuard {
   #decisions: ReturnType<typeof decisionFinisher>;
   #death: Death | undefined;
   #deathWithSuspects: Death | undefined;
+  /** When this process has found that it replaces one whose lease had not run out yet. */
+  #replacedAt = -Infinity;
   /** How many batches of `runTogether` are running. */
   #together = 0;
   /** Whether it is committed that this process runs suspects. */
@@ -110,6 +117,11 @@ export class CrashGuard {
     return this.#death !== undefined;
   }
 
+  /** Whether one died in the last two hours. A supervisor may restart a process many times before the first lease runs out. */
+  get hasRecentDeath(): boolean {
+    return Math.min(this.#death?.agoMs ?? Infinity, performance.now() - this.#replacedAt) < recentMs;
+  }
+
   /** The last of these deaths. */
   get death(): Death | undefined {
     return this.#death;
@@ -122,8 +134,9 @@ export class CrashGuard {
 
   /** Registers the process. Rejects if the database is away, or the consumer is retired. */
   async start(): Promise<void> {
-    const { store, leaseMs, onError } = this.#parts;
+    const { store, queue, leaseMs, onError } = this.#parts;
     await forgetOldWorkers(store);
+    if ((await leasedProcesses(store, queue)).some(hasEnded)) this.#replacedAt = performance.now();
     await this.#beat();
     this.#timer = setInterval(() => void this.#beatNext().catch(onError), leaseMs / 3).unref();
   }

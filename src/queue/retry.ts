@@ -74,8 +74,6 @@ export interface RetryPolicies {
   readonly hasStatedAttempts: boolean;
   /** How long a stored webhook is retried, although it has used up its attempts. */
   readonly webhookPatienceMs: number;
-  /** The same for the copy of a webhook. `maxAttempts` counts its sender's deliveries, which may still come. */
-  readonly copyPatienceMs: number;
 }
 
 /** The part of the rules that is not up to the user. */
@@ -113,7 +111,6 @@ export function retryPolicies(options: RetryOptions, limits: RetryLimits): Retry
     maxOutageMs,
     hasStatedAttempts: maxAttempts !== undefined,
     webhookPatienceMs: maxAttempts === undefined ? (maxElapsedMs ?? 3 * dayMs) : 0,
-    copyPatienceMs: maxElapsedMs ?? 3 * dayMs,
     counted: { ...growth, maxDelayMs, maxAttempts: maxAttempts ?? 5, maxElapsedMs: maxElapsedMs ?? Infinity },
     uncounted: {
       ...growth,

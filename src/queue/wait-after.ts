@@ -4,10 +4,9 @@ import type { RetryPolicies, RetryPolicy } from "./retry.ts";
 
 /**
  * What has failed. `call`: a message that its caller or its sender must deliver again. `in lane`: a message that waits in memory, with
- * `order: "block"`. `webhook`: a stored webhook, in a worker. `copy`: the same, while its sender may still repeat it.
- * `message`: any other message that the inbox retries.
+ * `order: "block"`. `webhook`: a stored webhook, in a worker. `message`: any other message that the inbox retries.
  */
-export type FailedWork = "call" | "in lane" | "message" | "webhook" | "copy";
+export type FailedWork = "call" | "in lane" | "message" | "webhook";
 
 /**
  * Why it has failed. `own`: by itself, which uses an attempt. `asked`: the handler returned `retryIn`. `broken`: nearly every message
@@ -45,8 +44,6 @@ export interface WaitLimits {
 }
 
 const hourMs = 3_600_000;
-/** How long the copy of a webhook waits for its sender's repeat. The worker's attempts are as far apart. */
-const copyDelayMs = 600_000;
 
 /** Decides how long a failed message waits, or that it goes to quarantine. `random` returns a number from 0 to 1. */
 export function waitAfter(
@@ -59,7 +56,7 @@ export function waitAfter(
   if (cause === "broken" && !isOvertaken && work !== "call" && work !== "in lane")
     return { delayMs: brokenWaitMs(random) };
   if (cause === "asked") return { delayMs: askedMs };
-  const isWebhook = work === "webhook" || work === "copy";
+  const isWebhook = work === "webhook";
   if (cause !== "own" && work === "call")
     return { delayMs: delayAfter(retry.uncounted, failed.loneRateLimits || 1, random) };
   // The usual limit lasts for over a day, so three times as many last for three days. Shorter waits need more.
@@ -70,16 +67,11 @@ export function waitAfter(
       ? (within(retry.counted, failed, random) ?? (isWebhook ? patient(retry, failed, random) : undefined))
       : within(uncounted, { attempts: deferrals, elapsedMs: 0 }, random);
   if (wait === undefined) return "quarantine";
-  const restMs = work === "copy" && (cause === "own" || isOvertaken) ? copyDelayMs : 0;
-  return { ...wait, delayMs: Math.min(Math.max(wait.delayMs, restMs, leastMs), mostMs) };
+  return { ...wait, delayMs: Math.min(Math.max(wait.delayMs, leastMs), mostMs) };
 }
 
-/** The first wait of a webhook whose delivery has failed. Only a worker or a repeat can send it to quarantine. */
-export const copyWaitMs = (cause: Cause, askedMs = 0, random = Math.random): number =>
-  cause === "broken" ? brokenWaitMs(random) : Math.max(copyDelayMs, cause === "asked" ? askedMs : 0);
-
 /** Two to four minutes, unless a worker calls the message earlier. */
-const brokenWaitMs = (random: () => number): number => Math.round(120_000 * (1 + random()));
+export const brokenWaitMs = (random: () => number): number => Math.round(120_000 * (1 + random()));
 
 const within = (policy: RetryPolicy, count: AttemptCount, random: () => number): Wait | undefined =>
   count.attempts >= policy.maxAttempts || count.elapsedMs >= policy.maxElapsedMs
@@ -91,9 +83,8 @@ const within = (policy: RetryPolicy, count: AttemptCount, random: () => number):
  * operator's retry, it returns to quarantine as soon as any other message.
  */
 function patient(retry: RetryPolicies, failed: FailedWith, random: () => number): Wait | undefined {
-  const { work, attempts, elapsedMs, isRetried } = failed;
-  const patienceMs = work === "copy" ? retry.copyPatienceMs : retry.webhookPatienceMs;
-  if (isRetried === true || elapsedMs >= patienceMs) return undefined;
+  const { attempts, elapsedMs, isRetried } = failed;
+  if (isRetried === true || elapsedMs >= retry.webhookPatienceMs) return undefined;
   const byAgeMs = Math.min(Math.round(elapsedMs / 20), hourMs);
   return { delayMs: Math.max(delayAfter(retry.counted, attempts, random), byAgeMs), code: "webhook-failing" };
 }

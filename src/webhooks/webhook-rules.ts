@@ -25,6 +25,11 @@ export const aTolerance: Rule = mustBe(
   (value) => Number.isFinite(value) && (value as number) >= 0,
 );
 
+const someNames: Rule = mustBe(
+  "a list of names of headers or query parameters",
+  (value) => Array.isArray(value) && value.every((name) => typeof name === "string"),
+);
+
 const schemeRules: OptionRules<SchemeOptions> = {
   scheme: required(anyOf(...Object.keys(schemes))),
   // It may be missing until the route starts.
@@ -50,9 +55,7 @@ export const webhookRules: OptionRules<WebhookOptions> = {
   maxBodyBytes: aWholeNumber(1, 1_073_741_824),
   bodyTimeoutMs: aWholeNumber(1, dayMs),
   maxAnswerBytes: aWholeNumber(0, 67_108_864),
-  secretHeaders: mustBe(
-    "a list of names of headers",
-    (value) => Array.isArray(value) && value.every((name) => typeof name === "string"),
-  ),
+  secretHeaders: someNames,
+  notSecret: someNames,
   as4: anObjectWith<As4Answers>({ domain: aText, sign: aFunction }),
 };

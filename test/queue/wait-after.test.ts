@@ -2,13 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { limits } from "../../src/inbox/limits.ts";
 import { retryPolicies, type RetryOptions } from "../../src/queue/retry.ts";
-import {
-  copyWaitMs,
-  waitAfter,
-  type Cause,
-  type FailedWith,
-  type FailedWork,
-} from "../../src/queue/wait-after.ts";
+import { waitAfter, type Cause, type FailedWith, type FailedWork } from "../../src/queue/wait-after.ts";
 
 const [second, minute, hour, day] = [1_000, 60_000, 3_600_000, 86_400_000];
 const longest = () => 1;
@@ -58,16 +52,6 @@ const rows: Row[] = [
 
   ["webhook", "broken", { isOvertaken: true, deferrals: 2 }, 2 * second],
   ["webhook", "outside", { isOvertaken: true, deferrals: 8_640 }, "quarantine"],
-
-  ["copy", "broken", { isOvertaken: true }, 10 * minute],
-  ["copy", "own", { attempts: 2 }, 10 * minute],
-  ["copy", "own", { attempts: 3 }, patient(10 * minute), { maxAttempts: 3 }],
-  ["copy", "own", { attempts: 6, elapsedMs: 2 * day }, patient(hour)],
-  ["copy", "own", { attempts: 6, elapsedMs: 3 * day }, "quarantine"],
-  ["copy", "own", { elapsedMs: minute }, "quarantine", { maxElapsedMs: minute }],
-  ["copy", "asked", { askedMs: 7 }, 7],
-  ["copy", "broken", {}, 4 * minute],
-  ["copy", "outside", {}, second],
 ];
 
 for (const [work, cause, counts, expected, options = {}] of rows)
@@ -78,16 +62,3 @@ for (const [work, cause, counts, expected, options = {}] of rows)
       typeof expected === "number" ? { delayMs: expected } : expected,
     );
   });
-
-test("a new copy waits ten minutes, longer if its handler has asked, and shorter while the handler is broken", () => {
-  assert.deepEqual(
-    [
-      copyWaitMs("own", hour),
-      copyWaitMs("outside"),
-      copyWaitMs("asked", second),
-      copyWaitMs("asked", hour),
-      copyWaitMs("broken", 0, () => 0),
-    ],
-    [10 * minute, 10 * minute, 10 * minute, hour, 2 * minute],
-  );
-});

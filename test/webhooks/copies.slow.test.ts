@@ -15,7 +15,7 @@ import {
 } from "../../src/index.ts";
 import { openPartsOf } from "../../src/consumer/define-consumer.ts";
 import { stripe } from "../../src/senders.ts";
-import { shop } from "../consumer/support.ts";
+import { quietly, shop } from "../consumer/support.ts";
 import { cases, genuine, signed } from "../senders/support.ts";
 import { gate, until } from "../support/wait.ts";
 
@@ -104,16 +104,23 @@ for (const [outcome, version] of Object.entries({ superseded: 2, duplicate: 1 })
     );
   });
 
-test("a worker's attempts at the copy are ten minutes apart, and leave the sender its own", async (t) => {
+test("a worker's attempts at the copy leave the sender its own", async (t) => {
   const { state, status, statuses, admin, bookings, work } = await hook(t);
   await status();
   for (let i = 0; i < 5; i++) await work();
   const [copy] = await admin.listWaiting({});
   assert.equal(copy?.attempts, 6);
-  assert.ok(copy.dueAt!.getTime() - copy.storedAt.getTime() >= 600_000);
   assert.deepEqual(await statuses(3), [500, 500, 500]);
   state.trouble = undefined;
   assert.deepEqual([await status(), await bookings()], [204, ["evt_1"]]);
+});
+
+test("a running service retries a copy within seconds, without its sender", async (t) => {
+  const { state, status, consumer, booked } = await hook(t);
+  await consumer.start(quietly);
+  assert.equal(await status(), 500);
+  state.trouble = undefined;
+  assert.deepEqual([await booked(1), await status()], [["evt_1"], 204]);
 });
 
 test("a worker does not use up the deliveries that maxAttempts allows", async (t) => {
@@ -256,7 +263,10 @@ test("a built-in sender's format keeps a copy, and no caller that may act on our
     [
       await kept({ webhook: { verify }, format: "stripe" }),
       await kept({ webhook: stripe({ ...webhook, keepFailed: false }) }),
-      await kept({ webhook: { verify }, format: formats.json({ producer: "p", idPath: "/id" }) }),
+      await kept({
+        webhook: { verify, keepFailed: false },
+        format: formats.json({ producer: "p", idPath: "/id" }),
+      }),
       await kept({ webhook: { principal: () => ({ producer: "p" }) }, format: "idempotency-key" }, keyed),
       await kept({}, signed(cases.stripe, { json: { id: "evt_1", type: "issuing_authorization.request" } })),
     ],

@@ -140,7 +140,7 @@ test("the rest of a list that waits for a lane is stored", async (t) => {
     await sleep(300);
     await record(message, context);
   };
-  const receiver = testReceiver({ inboxWith }, { ...github, identity, handler });
+  const receiver = testReceiver({ inboxWith }, { ...github, keepFailed: true, identity, handler });
   await using _work = receiver.work();
   assert.equal(await post(receiver, "list"), 202);
   await until(async () => Object.keys(await effects()).length === 3);
@@ -165,16 +165,16 @@ test("a webhook that waits does not reach the handler of another route", async (
   assert.deepEqual([ours.seen, theirs.seen], [["a", "b"], ["c"]]);
 });
 
-test("without a worker, a list of stored messages waits for one attempt to catch up", async (t) => {
-  const { inboxWith } = await testInbox(t);
+test("without a worker, the repeat of a list runs each of its stored messages", async (t) => {
+  const { inboxWith, effects } = await testInbox(t);
   const messages = ["a", "b", "c"].map((id) => ({ producer: "mailer", id, payload: id }));
   const identity = formats.custom(() => messages);
-  const handler = (): never => assert.fail("not now");
+  let isMended = false;
+  const handler: RequestHandler = (...given) => (isMended ? record(...given) : assert.fail("not now"));
   const receiver = testReceiver({ inboxWith }, { identity, verify: false, keepFailed: true, handler });
   assert.equal(await post(receiver, "list"), 503);
-  const work = t.mock.method(receiver.route.engine, "work");
-  assert.equal(await post(receiver, "list"), 202);
-  assert.equal(work.mock.callCount(), 1);
+  isMended = true;
+  assert.deepEqual([await post(receiver, "list"), await effects()], [204, once("a", "b", "c")]);
 });
 
 for (const end of ["has drained the queue", "could not start"]) {

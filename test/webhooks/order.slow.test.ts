@@ -84,6 +84,19 @@ for (const [name, trouble] of Object.entries({
       assert.equal((await waiting()).length, 6);
     });
 
+for (const host of ["start", "runDue"] as const)
+  test(`after an outage, a new webhook follows those whose sender got an error, with ${host}`, async (t) => {
+    const { replica, state, booked, retryNow } = await vendorShop(t);
+    const one = replica();
+    await one[host]();
+    state.trouble = down;
+    assert.equal((await one.statuses(1, 3))[0], 500);
+    state.trouble = undefined;
+    await one.status(4);
+    if (host === "runDue") await retryNow().then(one.runDue);
+    assert.deepEqual(await booked(4), entries(1, 4));
+  });
+
 test("a webhook that fails by itself, or has asked for a delay, is passed", async (t) => {
   for (const route of [{}, once]) {
     const { replica, state, bookings } = await vendorShop(t, route);
@@ -252,14 +265,14 @@ for (const [name, lack] of Object.entries({
     assert.deepEqual(await booked(4), entries(1, 4));
   });
 
-test("with a schedule, webhooks that wait for a timeout hold up no later one", async (t) => {
-  const { replica, state } = await vendorShop(t, once);
+test("with a schedule, webhooks that wait for a timeout hold up later ones only until the next call", async (t) => {
+  const { replica, state, bookings } = await vendorShop(t, once);
   state.trouble = (id) => (Number(id) <= 2 ? sleep(1_100).then(down) : undefined);
   const one = replica();
   await one.runDue();
-  assert.deepEqual(await one.statuses(1, 3), [500, 500, 204]);
+  assert.deepEqual(await one.statuses(1, 3), [500, 202, 202]);
   await one.runDue();
-  assert.equal(await one.status(4), 204);
+  assert.deepEqual([await one.status(4), await bookings()], [204, ["a3", "a4"]]);
 });
 
 test("good webhooks pass more failing ones than a worker takes at once", async (t) => {
@@ -275,7 +288,7 @@ test("good webhooks pass more failing ones than a worker takes at once", async (
 
 const refuse = () => new Response(null, { status: 403 });
 
-test("a copy that a tenant's lock has left turns no later refusal into 202", async (t) => {
+test("a webhook that a tenant's lock has failed keeps its place, and its repeat gets the handler's refusal", async (t) => {
   const { replica, state, pool } = await vendorShop(t, {}, { schema: () => "tenant_a" });
   const one = replica();
   assert.equal(await one.status(1), 204);
@@ -286,8 +299,7 @@ test("a copy that a tenant's lock has left turns no later refusal into 202", asy
   const answers = [await one.status(2).finally(() => lock.query("rollback").finally(() => lock.release()))];
   answers.push(await one.status(3));
   await one.runDue();
-  const copies = "select message_id from tenant_a.waiting where failed_deliveries is not null";
-  assert.deepEqual([answers, (await pool.query(copies)).rowCount], [[503, 500], 2]);
+  assert.deepEqual([...answers, await one.status(2)], [503, 202, 403]);
 });
 
 test("a lock on the default schema's queue stops no tenant", async (t) => {
@@ -311,7 +323,7 @@ test("a hook that stores nothing while its caller waits is not stored behind a m
   await one.runDue();
   await one.consumer.route("a" as never).accept({ producer: "vendor", id: "1", key: "k", json: {} });
   state.trouble = refuse;
-  assert.equal(await one.status(2), 500);
+  assert.equal(await one.status(2), 403);
 });
 
 for (const [name, sender] of Object.entries(senders))

@@ -21,7 +21,27 @@ test("a refusal never becomes a 2xx, for many callers or for one", async (t) => 
   const one = replica();
   await one.start();
   const statuses = [...(await one.statuses(1, 12, (n) => `user ${n}`)), ...(await one.statuses(13, 24))];
-  assert.deepEqual([new Set(statuses), await one.status(99)], [new Set([500]), 204]);
+  assert.deepEqual([new Set(statuses), await one.status(99)], [new Set([403]), 204]);
+});
+
+test("the repeat of a webhook that was stored with 202 runs at once", async (t) => {
+  const { replica, pause, admin, bookings, waiting } = await vendorShop(t);
+  await pause();
+  assert.equal(await replica().status(1), 202);
+  await admin.resume("shop", by);
+  assert.deepEqual([await replica().status(1), await bookings(), await waiting()], [204, ["a1"], []]);
+});
+
+test("repeats that come in another order are applied in the order of their first deliveries", async (t) => {
+  const { replica, state, bookings } = await vendorShop(t, { retry: { delayMs: 600_000 } });
+  const one = replica();
+  await one.runDue();
+  state.trouble = fail;
+  assert.deepEqual(await one.statuses(1, 3), [500, 500, 500]);
+  state.trouble = undefined;
+  assert.deepEqual([await one.status(3), await one.status(1)], [202, 204]);
+  await one.runDue();
+  assert.deepEqual(await bookings(), ["a1", "a2", "a3"]);
 });
 
 test("a caller is refused again after the worker has refused what a pause had stored", async (t) => {
@@ -33,7 +53,7 @@ test("a caller is refused again after the worker has refused what a pause had st
   await one.statuses(1, 8, (n) => `user ${n}`);
   await admin.resume("shop", by);
   await until(waiting, (rows) => rows.every(({ code }) => code !== undefined));
-  assert.equal(await replica().status(9, { key: "user 8" }), 500);
+  assert.equal(await replica().status(9, { key: "user 8" }), 403);
 });
 
 for (const [name, route, trouble] of [
@@ -141,7 +161,10 @@ test("refusals, returned or thrown, are no reason to answer an error with 202, a
   state.trouble = fail;
   statuses.push(await one.status(8), await replica().status(9));
   state.trouble = refuse;
-  assert.deepEqual(new Set([...statuses, await one.status(10)]), new Set([500]));
+  assert.deepEqual(
+    [...statuses, await one.status(10, { key: "10" })],
+    [403, 403, 403, 403, 403, 403, 403, 500, 500, 403],
+  );
 });
 
 test("a caller who comes again after a lost connection gets the handler's refusal", async (t) => {
@@ -152,7 +175,7 @@ test("a caller who comes again after a lost connection gets the handler's refusa
   };
   const one = (await vendorShop(t, { handler })).replica();
   await one.start();
-  assert.deepEqual(await one.statuses(1, 2), [503, 500]);
+  assert.deepEqual([await one.status(1), await one.status(1)], [503, 403]);
 });
 
 test("a route without ids leaves an event's id to a route that goes by it", async (t) => {

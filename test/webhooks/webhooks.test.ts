@@ -307,7 +307,9 @@ test("a request is answered while the messages of a large batch wait for their h
 test("options that would be unsafe or wrong are refused by the start at the latest", async (t) => {
   const { pool, schema } = await testInbox(t);
   async function start({ format = "cloudevents", ...webhook }: { format?: string }): Promise<void> {
-    const routes = { events: { format, webhook, handler: record } as never };
+    const routes = {
+      events: { format, webhook: { keepFailed: false, ...webhook }, handler: record } as never,
+    };
     await using consumer = defineConsumer({ name: "accounting", pool, schema, routes });
     await consumer.start({ port: false, signals: false });
   }

@@ -15,10 +15,10 @@ const notes = `
 A pause reaches all processes within two seconds. Running handlers finish. The
 pause survives restarts, and lasts until you run "inbox resume".
 
-New messages wait at the broker. A route with a sender preset or keepFailed
-stores its webhooks and applies them when you resume. Any other route responds
-with 503 and stores nothing, so the sender must retry. Code that calls process()
-must retry too.
+New messages wait at the broker. Webhooks are stored, and applied when you
+resume. A route whose callers act on its answer, as with keepFailed: false,
+responds with 503 and stores nothing, so they must retry. Code that calls
+process() must retry too.
 
 With --route, the consumer's other routes keep running. With --destination,
 handlers keep running, and their effects for that destination wait in order.

@@ -10,6 +10,7 @@ import {
 import { ignoring } from "../handlers/ignoring.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { isAnsweredNo } from "../stored-webhooks/webhook-rules.ts";
 import type { Failure } from "./failure.ts";
 import { storedError } from "./stored-error.ts";
 
@@ -17,8 +18,8 @@ import { storedError } from "./stored-error.ts";
 export const canBeAwaited = (context: LaneContext, item: Item): boolean =>
   context.settings.protect.kind === "ids" && ignoring(context, item) !== true;
 
-const isAwaited = (context: LaneContext, item: Item): boolean =>
-  context.keeper === undefined && canBeAwaited(context, item);
+const isAwaited = (context: LaneContext, item: Item, error: Error): boolean =>
+  context.keeper === undefined && canBeAwaited(context, item) && !isAnsweredNo(item, error);
 
 /** Records a failed attempt that counts. Resolves with how many there are now. */
 export const countFailure = (
@@ -30,7 +31,7 @@ export const countFailure = (
     ...item,
     code,
     error: storedError(context.store, error),
-    isAwaited: isAwaited(context, item),
+    isAwaited: isAwaited(context, item, error),
   });
 
 /** Records a failed attempt that does not count, so that people see that the message waits for its sender. Never rejects. */
@@ -39,7 +40,7 @@ export async function noteUncounted(
   item: Item,
   { code, error }: Failure,
 ): Promise<void> {
-  if (!isAwaited(context, item) || code === "handler-deferred" || isStoreAway(error)) return;
+  if (!isAwaited(context, item, error) || code === "handler-deferred" || isStoreAway(error)) return;
   const attempt = { ...item, code, error: storedError(context.store, error) };
   await recordAwaited(context.store, context.name, attempt).catch(warnIn(context));
 }

@@ -1,4 +1,4 @@
-import { causes, InboxError, type ErrorCode } from "../../errors.ts";
+import { InboxError, type ErrorCode } from "../../errors.ts";
 import type { Cause } from "../../queue/wait-after.ts";
 
 /** What an attempt failed with. */
@@ -20,13 +20,25 @@ export interface Failure {
 }
 
 /** The failure of a handler that has answered with a status from 300 to 499. Its caller may take any 2xx for a yes. */
-export class Refused extends InboxError {}
+export class Refused extends InboxError {
+  readonly response: Response;
+
+  constructor(response: Response) {
+    super(
+      "handler-failed",
+      `The handler has answered with the status ${response.status}, so nothing is committed.`,
+    );
+    // Not enumerable, so that no logger prints it.
+    this.response = response;
+    Object.defineProperty(this, "response", { enumerable: false });
+  }
+}
 
 /** Whether a handler has returned or thrown such a response. */
-export function isRefusal(error: Error | undefined): boolean {
-  const [, cause] = causes(error);
-  return error instanceof Refused || (cause instanceof Response && cause.status > 299 && cause.status < 500);
-}
+export const isRefusal = (error: unknown): error is Refused => error instanceof Refused;
+
+/** The error of reading a secret that a stored webhook lacks. It is no sign that the handler is broken. */
+export class SecretNotStored extends Error {}
 
 /** Says why an attempt has failed, for `waitAfter`. */
 export function causeOf({ code, counts }: { readonly code: string; readonly counts: boolean }): Cause {

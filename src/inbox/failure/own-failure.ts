@@ -12,7 +12,7 @@ import type { LaneContext } from "../lane-context.ts";
 import type { Facts, Setback } from "../path/steps.ts";
 import type { Keeper } from "../worker/keeper.ts";
 import { asError, type ErrorKind } from "./classify-error.ts";
-import { causeOf, type Failure } from "./failure.ts";
+import { causeOf, Refused, SecretNotStored, type Failure } from "./failure.ts";
 
 type Alone = Extract<Setback, { readonly errorKind: ErrorKind }>;
 
@@ -71,7 +71,12 @@ function failureOf(thrown: unknown, kind: ErrorKind): Failure {
   }
   const code = thrown instanceof InboxError ? thrown.code : "handler-failed";
   const counts = kind === "failure" || kind === "permanent";
-  return { error: asError(thrown), code, counts, permanent: kind === "permanent", afterMs: undefined };
+  // A response with a URL is that of a service which the handler has called.
+  const refuses =
+    thrown instanceof Response && thrown.url === "" && thrown.status > 299 && thrown.status < 500;
+  const error = refuses ? new Refused(thrown) : asError(thrown);
+  const isProvenOwn = thrown instanceof SecretNotStored;
+  return { error, code, counts, isProvenOwn, permanent: kind === "permanent", afterMs: undefined };
 }
 
 /** Asks the breaker whether the handler is broken, in any process. */
@@ -79,7 +84,7 @@ async function inCall(context: LaneContext, item: Item, thrown: Failure): Promis
   const failure = await spareIfAllFailAnywhere(context, item, thrown);
   // If refusals have made the handler count as broken, that is no reason to answer 202.
   if (item.request !== undefined)
-    item.request.failedWith = (context.breakers.of(item.source).hasRefused ? thrown : failure).code;
+    item.request.failedWith = context.breakers.of(item.source).hasRefused ? thrown : failure;
   return failure;
 }
 

@@ -47,7 +47,7 @@ export async function putOff(
     verdict === undefined
       ? { code, deferrals: cause === "outside" ? deferrals + 1 : 0 }
       : columnsOf(verdict.state, { code, counts, deferrals });
-  const policies = limits.isPatient ? retry : { ...retry, webhookPatienceMs: 0, copyPatienceMs: 0 };
+  const policies = limits.isPatient ? retry : { ...retry, webhookPatienceMs: 0 };
   const answer = await putOffMessage(context.store, context.name, {
     message: storedMessage(item),
     position: item.position,
@@ -56,8 +56,8 @@ export async function putOff(
     error: storedError(context.store, error),
     counts,
     park,
-    delayAfter(attempts, elapsedMs, { isCopy, isRetried }) {
-      const work = isCopy ? "copy" : isWebhook ? "webhook" : "message";
+    delayAfter(attempts, elapsedMs, isRetried) {
+      const work = isWebhook ? "webhook" : "message";
       const counted = { attempts, elapsedMs, isRetried, deferrals: columns.deferrals };
       const inLine = { limits: verdict, isOvertaken: !counts && columns.overtakenAs !== undefined };
       const wait = waitAfter(policies, { work, cause, askedMs: afterMs, ...counted, ...inLine });

@@ -1,8 +1,5 @@
 import { ignore } from "../../errors.ts";
 import { notesOf } from "../../message/create-message.ts";
-import { ensureRequestState } from "../stored-webhooks/request-state.ts";
-import { storedRequestOf } from "../../message/stored-webhook.ts";
-import { detouredCopy } from "../../store/queue/unapplied.ts";
 import type { Message } from "../../message/message.ts";
 import { cuttableStore, type CuttableStore } from "../../store/cuttable-store.ts";
 import { openSlots } from "../../store/queue/slots.ts";
@@ -200,8 +197,6 @@ export class SchemaWorker {
         const source = notesOf(message)?.taken?.source;
         this.submit(itemToHandle(context, message, { source, onSettled }));
       });
-    for (const one of messages)
-      if (storedRequestOf(one)?.isCopy) ensureRequestState(one).unapplied = detouredCopy;
     const all = await Promise.all(messages.map(take));
     if (all.some((one) => one.settle !== "ack")) return false;
     for (const one of all)

@@ -181,6 +181,8 @@ const answersOf = (usual: Answers, find: (message: SchemaSubject) => Promise<Rou
     find: async (message) => (await of(message)).find(message),
     isScheduled: async (message) => (await of(message)).isScheduled(message),
     meetCopy: async (message) => (await of(message)).meetCopy(message),
+    findStored: async (message) => (await of(message)).findStored(message),
+    noteRefusal: async (message, status) => (await of(message)).noteRefusal(message, status),
     waits: async (message) => (await of(message)).waits(message),
   };
 };

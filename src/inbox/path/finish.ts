@@ -3,6 +3,7 @@ import type { Item } from "../item.ts";
 import { leave } from "../key-order.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Processed } from "../../message/outcome.ts";
+import { beforeHandler } from "../../store/queue/unapplied.ts";
 import { announce, compareRoutes } from "../report/announce.ts";
 import { notBegun } from "../run/acknowledgements.ts";
 import type { Ending } from "./steps.ts";
@@ -11,7 +12,9 @@ import type { Ending } from "./steps.ts";
 export function finish(context: LaneContext, item: Item, processed: Processed): void {
   if (item.processed !== undefined) throw new Error(`Message ${JSON.stringify(item.id)} was settled twice.`);
   item.processed = processed;
-  if (processed !== notBegun) {
+  // Its handler is about to run, and gives it the outcome that counts.
+  const isStoredFirst = processed.outcome === "stored" && item.request?.unapplied === beforeHandler;
+  if (processed !== notBegun && !isStoredFirst) {
     announce(context, item, processed);
     compareRoutes(context, item, processed);
   }

@@ -1,6 +1,8 @@
 // Carries out a verdict: runs its SQL, or its wait. It gives no message its outcome, and leaves its errors to `decide`.
 import { setTimeout as sleep } from "node:timers/promises";
+import { InboxError } from "../../errors.ts";
 import { addNotes } from "../../message/create-message.ts";
+import { errorToStore } from "../../message/error-text.ts";
 import { listened, publish } from "../../observe/events.ts";
 import { reasonOf } from "../../observe/reason.ts";
 import { freeIdOf } from "../claim/claiming.ts";
@@ -16,6 +18,7 @@ import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { logDeclined } from "../report/report-ignored.ts";
 import { claimByIdOrCopy } from "../stored-webhooks/claim-copies.ts";
+import { storesNothing } from "../stored-webhooks/webhook-rules.ts";
 import type { Counting, Ending, Onward, Recorded, Setback, Step, Verdict } from "./steps.ts";
 
 type VerdictOf<Name extends Verdict["verdict"]> = Extract<Verdict, { readonly verdict: Name }>;
@@ -42,8 +45,10 @@ export async function record(context: LaneContext, verdict: Verdict): Promise<Re
     case "hold":
       return waitInLane(context, item, verdict);
     case "quarantine":
-      return quarantineItem(context, verdict);
+      return storesNothing(item) ? turnAway(item, verdict) : quarantineItem(context, verdict);
     case "quarantine-whole":
+      if (storesNothing(item))
+        return turnAway(item, { code: "payload-conflict", error: verdict.whole.rejected.text });
       return { endings: [{ item, processed: await quarantineWhole(context, item, verdict.whole) }] };
     case "give-back":
       return { endings: giveBackEndings(context, batch, verdict) };
@@ -123,13 +128,24 @@ async function count(context: LaneContext, { batch, failure, waitsIn }: Counting
   };
 }
 
+/** An operator could apply from quarantine what the caller was refused. */
+function turnAway(
+  item: Item,
+  { code, error: cause }: Pick<VerdictOf<"quarantine">, "code" | "error">,
+): Recorded {
+  const error = new InboxError(code, errorToStore(cause), { cause });
+  return {
+    endings: [{ item, processed: { outcome: "failed", settle: "retry", retryAfterMs: 1_000, error } }],
+  };
+}
+
 /** A stored webhook has shown in its trial that the handler works. A new one is stored behind the earlier ones by its receiver. */
 function giveWay(item: Item): readonly Ending[] {
   if (item.pending?.run !== undefined) {
     item.pending.run.worked();
     return [];
   }
-  item.line!.giveWay();
+  item.line?.giveWay();
   return [{ item, processed: item.limit!.refusal, isQuiet: true }];
 }
 

@@ -13,6 +13,7 @@ import type { Processed } from "../../message/outcome.ts";
 import { printedCommand } from "../../message/printed-command.ts";
 import { countOthers } from "./health-of-others.ts";
 import { reportIfIgnored } from "./report-ignored.ts";
+import { isAnsweredNo } from "../stored-webhooks/webhook-rules.ts";
 
 type Announced = Pick<Processed, "outcome" | "error" | "waitsFor">;
 
@@ -143,6 +144,7 @@ function logFailure(
     const command = printedCommand(context.store.schema, "quarantine list --groups", { route: route.name });
     log.repeated("error", kind, `${line}${inRoute(context)}. See: ${command}`);
   }
+  if (item !== undefined && isAnsweredNo(item, error)) return;
   const arrival = pending === undefined ? "new" : pending.attempts > 0 ? "retry" : "stored";
   // A conflict is a second message with the id of one that may be applied.
   if (!context.recent.failed(outcome === "conflict" ? undefined : message, error, arrival)) return;

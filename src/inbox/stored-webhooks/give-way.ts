@@ -6,7 +6,8 @@ import type { LaneTransaction } from "../../store/transaction/lane-transaction.t
 import type { Claimed } from "../claim/claiming.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { mustWait } from "./order-rule.ts";
+import { mustWait, repeatMustWait } from "./order-rule.ts";
+import { storesNothing } from "./webhook-rules.ts";
 
 /** Ends a transaction, because these of its messages must not commit now. */
 export class GivesWay extends Error {
@@ -39,15 +40,17 @@ export function lineQuestion({ store, name, settings }: LaneContext, batch: Batc
 
 /** Throws `GivesWay` if a new webhook of the batch has a stored one before it. A repeat has the place of its copy. */
 export function checkLines(tx: LaneTransaction, batch: Batch, { open, behind }: Claimed): void {
+  // These would be stored behind a parked key.
+  const hooks = behind.size === 0 ? undefined : [...behind].filter(storesNothing);
+  if (hooks !== undefined && hooks.length > 0) throw new GivesWay(hooks);
   const lines = tx.webhooksAhead();
   if (lines === undefined) return;
   const items = batch.filter(asks).filter((item, i) => {
     if (!open.includes(item) || behind.has(item)) return false;
-    const { copy, line, message } = item;
-    const ahead = lines[i]!.filter(
-      ({ position }) => copy === undefined || position < BigInt(copy.position),
-    ).filter(({ state }) => line!.failedToo || state === "untried");
-    return mustWait(ahead, message.type ?? "");
+    const { copy, request, message } = item;
+    const ahead = lines[i]!.filter(({ position }) => copy === undefined || position < BigInt(copy.position));
+    const isRepeat = copy !== undefined && request?.isStoredFirst !== true;
+    return isRepeat ? repeatMustWait(ahead) : mustWait(ahead, message.type ?? "");
   });
   if (items.length > 0) throw new GivesWay(items);
 }

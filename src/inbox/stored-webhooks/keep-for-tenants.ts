@@ -1,7 +1,6 @@
 import { ignore } from "../../errors.ts";
 import { ensureRequestState } from "./request-state.ts";
 import type { Message } from "../../message/message.ts";
-import { detouredCopy } from "../../store/queue/unapplied.ts";
 import { tableLocks } from "../../store/locks.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
 import { inTime } from "../../store/many-schemas/in-time.ts";
@@ -72,8 +71,8 @@ export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingPart
     );
     if (left.length > 0) {
       const name = detourName(home.consumer, schema);
-      for (const state of left.map(ensureRequestState))
-        state.unapplied = state.unapplied?.isCopy ? detouredCopy : undefined;
+      // No repeat can take its place there, so it is ready.
+      for (const state of left.map(ensureRequestState)) state.unapplied = undefined;
       if (!detours.has(name)) detours.set(name, detourOf(name, { store: storing }));
       for (const [i, kept] of (await detours.get(name)!.accept(left)).entries()) outcomes.set(left[i]!, kept);
     }

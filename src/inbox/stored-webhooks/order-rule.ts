@@ -31,8 +31,7 @@ export function unrelatedTypes(line: Line, type: string): ReadonlySet<string> {
 }
 
 /**
- * Whether a new request must be stored behind a line. The sender of a copy was told of its failure, so later requests get
- * their own answers too.
+ * Whether a new request must be stored behind a line.
  *
  * During an outage, or once the handler counts as broken, new webhooks wait behind the failed ones. In a request with
  * several events, each event gets its place in the line only when it is stored. So a webhook with the same key can go
@@ -44,9 +43,12 @@ export function mustWait(line: Line, type: string): boolean {
     (one) =>
       one.state === "untried" ||
       one.state === "held" ||
-      (one.state === "blocking" && !one.isCopy && !unrelated.has(one.type)),
+      (one.state === "blocking" && !unrelated.has(one.type)),
   );
 }
+
+/** Whether the repeat of a stored webhook must be left to a worker, which knows when it may pass the earlier ones. */
+export const repeatMustWait = (earlier: Line): boolean => earlier.some(({ state }) => state !== "unordered");
 
 /** A failed run of a stored webhook. */
 export interface FailedRun {
@@ -100,7 +102,7 @@ export const longestWaits = ({ counted, uncounted }: RetryPolicies): LongestWait
  * For example, if a trial fails after 5 seconds, that webhook's next attempt comes 100 seconds later, or up to an hour
  * later if many wait before it. A key's two oldest webhooks are tried within a minute after an outage, or within
  * `retry.maxDelayMs` after their own failure. So a running service resumes within that time once the cause is fixed,
- * oldest first. A fallback copy may wait longer for its redelivery.
+ * oldest first.
  *
  * The worker needs several tries to learn that only some webhooks of a key fail. A webhook that has failed once waits for
  * another try of the failing webhooks before it, and may need a trial of its own. These extra tries use no attempts, but
@@ -109,7 +111,7 @@ export const longestWaits = ({ counted, uncounted }: RetryPolicies): LongestWait
  */
 export function waitLimits(
   line: Line,
-  { position, state, isCopy }: StoredWebhook,
+  { position, state }: StoredWebhook,
   run: FailedRun & LongestWaits & { readonly deferrals: number },
 ): WaitLimits {
   const { cause, tookMs } = run;
@@ -122,13 +124,10 @@ export function waitLimits(
   const earlier = line.filter((one) => one.position < position);
   const rank = earlier.filter((one) => one.state === state || one.state === "overtaken").length;
   const leastMs = state === "blocking" && earlier.length === 0 ? 0 : restMs(Math.max(rank, 1));
-  const awaitsRepeat = isCopy && state !== "blocking";
-  if (rank > 1 || awaitsRepeat) return { ...none, leastMs };
+  if (rank > 1) return { ...none, leastMs };
   return { leastMs, mostMs: Math.max(cause === "own" ? run.maxDelayMs : run.maxRestMs, slowRunMs) };
 }
 
-/** Whether a resting webhook becomes due when an earlier one has recovered. A copy and a short backoff between attempts keep their time. */
+/** Whether a resting webhook becomes due when an earlier one has recovered. A short backoff between attempts keeps its time. */
 export const wakesUp = (webhook: StoredWebhook, { maxRestMs }: LongestWaits): boolean =>
-  webhook.state === "blocking"
-    ? webhook.dueInMs > 0
-    : hasFailed(webhook) && !webhook.isCopy && webhook.dueInMs > maxRestMs;
+  webhook.state === "blocking" ? webhook.dueInMs > 0 : hasFailed(webhook) && webhook.dueInMs > maxRestMs;

@@ -3,7 +3,7 @@ import { isDone, type Known } from "../claim/known.ts";
 import type { LaneContext } from "../lane-context.ts";
 
 /**
- * Removes the fallback copies of repeated webhooks that need no work, because their version or a newer one was applied meanwhile.
+ * Removes the copies of repeated webhooks that need no work, because their version or a newer one was applied meanwhile.
  * Such a copy would be reported as failing until it is due. If this fails, a worker removes it then. Never rejects.
  */
 export async function removeCopies(

@@ -3,14 +3,13 @@ import { isRejected, type Message, type Received } from "../../message/message.t
 import type { WebhookRequest } from "../../message/stored-webhook.ts";
 import type { Unapplied } from "../../store/queue/unapplied.ts";
 import type { Processed } from "../../message/outcome.ts";
+import type { Failure } from "../failure/failure.ts";
 import type { OpenRequest } from "./open-request.ts";
 
 /** Keeps the messages of one call from overtaking stored webhooks with their keys. */
 export interface WebhookLine {
   /** The `BeginSignal` of that call. A handler may pass its message on in another call, which is not in line. */
   readonly signal: object;
-  /** Whether they also wait for stored webhooks that have failed. */
-  readonly failedToo: boolean;
   /** Called if one is stored. It must fire the signal. */
   readonly giveWay: () => void;
   /** Set for a request with one webhook, which is stored if it fails. */
@@ -30,6 +29,10 @@ export class RequestState {
   line: WebhookLine | undefined;
   /** Whether it is stored if its handler fails. A stop may end its stalled statement for that. */
   isInHand = false;
+  /** Whether its caller acts on the answer, so that it must be applied now or never. */
+  isQuestion = false;
+  /** Whether this delivery has stored it, before its handler. See `storeFirst`. */
+  isStoredFirst = false;
 
   // The receiver sets these before `accept`.
   unapplied: Unapplied | undefined;
@@ -37,8 +40,8 @@ export class RequestState {
   isInPeak = false;
 
   // The inbox sets these.
-  /** The code with which its handler has failed. */
-  failedWith: string | undefined;
+  /** How its handler has failed. */
+  failedWith: Pick<Failure, "code" | "counts"> | undefined;
   /** How the last try to store it has ended. */
   storing: Processed | undefined;
 }
@@ -59,3 +62,7 @@ export function ensureRequestState(one: Received): RequestState {
 
 /** Whether a message is a webhook that has come straight from its receiver. */
 export const isWebhook = (one: Received): one is Message => requestStateOf(one)?.webhook !== undefined;
+
+/** Whether the handler of a webhook has read a credential, so that only a delivery can apply it. */
+export const needsSender = (one: Received): boolean =>
+  requestStateOf(one)?.webhook?.secrets?.wereRead === true;

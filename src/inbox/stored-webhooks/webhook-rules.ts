@@ -2,6 +2,7 @@
 import { notesOf } from "../../message/create-message.ts";
 import type { Message } from "../../message/message.ts";
 import { headersToStore, noRequest, requestHeader, storedRequestOf } from "../../message/stored-webhook.ts";
+import { isRefusal } from "../failure/failure.ts";
 import type { Item } from "../item.ts";
 import type { InboxSettings } from "../options.ts";
 
@@ -20,6 +21,13 @@ export function isStoredWebhook({ message, source, isAmongWebhooks }: Item): boo
 /** Whether a message belongs to a route that stores the webhooks for which it has no time. */
 export const mayBeStored = ({ line, isAmongWebhooks }: Item): boolean =>
   line !== undefined || isAmongWebhooks;
+
+/** Whether a webhook may neither wait nor go to quarantine. Its handler may pass it on to another route, which stores it as usual. */
+export const storesNothing = ({ request, source }: Item): boolean =>
+  request?.isQuestion === true && request.webhook?.source === source;
+
+/** Whether a handler has said no to a caller that has asked. That is an answer, and not a sign of trouble. */
+export const isAnsweredNo = (item: Item, error: Error): boolean => storesNothing(item) && isRefusal(error);
 
 /** Whether a message comes from the waiting queue, and nothing says that it reached its route without a request. */
 export const mayHaveBeenRequest = (message: Message): boolean =>

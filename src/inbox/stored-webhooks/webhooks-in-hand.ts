@@ -1,6 +1,7 @@
 import { ignore } from "../../errors.ts";
 import { ensureRequestState } from "./request-state.ts";
 import type { Received } from "../../message/message.ts";
+import type { CrashGuard } from "../../queue/crash-guard.ts";
 import type { Driver } from "../../store/drivers/driver.ts";
 import { SpareConnection } from "../../store/past-handlers.ts";
 import { within } from "../../util/within.ts";
@@ -12,6 +13,8 @@ const lookEveryMs = 1_000;
 export class WebhooksInHand {
   /** Whether any route may have to store a webhook. */
   areExpected = false;
+  /** That of the consumer's workers in this process, once one has started. */
+  guard: CrashGuard | undefined;
   readonly spare: SpareConnection = new SpareConnection();
   readonly #requests = new Set<object>();
   #onEmpty: () => void = ignore;

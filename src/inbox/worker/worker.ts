@@ -16,6 +16,7 @@ import { troubleIn, type Trouble } from "../report/health.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Watched } from "./consumer-poll.ts";
+import { webhooksOf } from "../stored-webhooks/webhooks-in-hand.ts";
 import { ConsumerWatch } from "./consumer-watch.ts";
 import { DueWatch } from "./due-watch.ts";
 import { joinCall } from "./join-call.ts";
@@ -311,6 +312,7 @@ export function createWorker({
       if (call === undefined) context.upkeep.begin();
       await router.start();
       rereader?.start();
+      if (call === undefined) webhooksOf(share).guard = guard;
       await watch.join(watched);
       await openSlots(servers.learning(), [name.consumer]);
       await context.pause.load(store);

@@ -85,7 +85,7 @@ export interface SenderDefinition<Needs extends string = never> {
   readonly contentType?: "application/json" | "application/x-www-form-urlencoded" | undefined;
   /** The only status that the sender counts as delivered. Default: any 2xx. */
   readonly deliveredStatus?: number | undefined;
-  /** Whether the sender repeats a failed request for hours. If not, the route stores a webhook that fails, and retries it itself. */
+  /** Whether the sender repeats a failed request for hours. If not, a webhook that fails gets 202. The route stores and retries it either way. */
   readonly repeats: boolean;
   /** How long the sender waits for an answer, in milliseconds. A webhook that has waited for 30% of that time is stored and answered. */
   readonly timeoutMs: number;
@@ -93,7 +93,7 @@ export interface SenderDefinition<Needs extends string = never> {
   readonly maxBodyBytes?: number | undefined;
 }
 
-/** Marks the types of a built-in sender whose webhooks ask for a decision. The vendor acts on an error, so such a webhook leaves no copy. */
+/** Marks the types of a built-in sender whose webhooks ask for a decision. The vendor acts on an error, so such a webhook is never stored. */
 export const questionTypes: unique symbol = Symbol.for("transactional-inbox.question-types") as never;
 
 /** Returns those types. */

@@ -35,7 +35,7 @@ export interface PutOff {
   readonly delayAfter: (
     attempts: number,
     elapsedMs: number,
-    row: { readonly isCopy: boolean; readonly isRetried: boolean },
+    isRetried: boolean,
   ) => number | { readonly delayMs: number; readonly code?: string } | undefined;
 }
 
@@ -59,7 +59,7 @@ update inbox.waiting
 
 /** By primary key, under the lock of `hold`. */
 const attemptsSql = `
-select attempts, failed_deliveries is not null as "isCopy" from inbox.waiting where position = $1::text::bigint`;
+select attempts from inbox.waiting where position = $1::text::bigint`;
 
 /** By the primary keys of both generations. */
 const isProcessedSql = `
@@ -87,20 +87,15 @@ export async function putOffMessage(
     if (pending !== undefined && !(await hold(connection, name.consumer, pending))) return { kind: "gone" };
     if (record !== undefined && (await lockRecord(connection, name.consumer, record)) === "passed")
       return { kind: "duplicate" };
-    let isCopy = false;
     if (pending !== undefined) {
-      const [now] = await connection.rows<{ attempts: number; isCopy: boolean }>(attemptsSql, [
-        pending.position,
-      ]);
-      if (counts && now!.attempts !== pending.attempts)
-        return { kind: "stored", attempts: now!.attempts, delayMs: 0 };
-      isCopy = now!.isCopy;
+      const attempts = await onlyValue<number>(connection.rows(attemptsSql, [pending.position]));
+      if (counts && attempts !== pending.attempts) return { kind: "stored", attempts, delayMs: 0 };
     }
     const count = counts
       ? await insertAttempt(connection, name, { ...message, code: request.code, error })
       : { ...(await countAttempts(connection, digest)), elapsedMs: 0 };
     const { attempts, elapsedMs, isRetried = false } = count;
-    const wait = delayAfter(attempts, elapsedMs, { isCopy, isRetried });
+    const wait = delayAfter(attempts, elapsedMs, isRetried);
     if (wait === undefined) return { kind: "exhausted", attempts };
     const { delayMs, code = request.code } = typeof wait === "number" ? { delayMs: wait } : wait;
 

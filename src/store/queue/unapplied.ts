@@ -24,8 +24,13 @@ export interface Unapplied {
     | undefined;
 }
 
-/** A copy on its way through `home`. It holds no key, like any copy. But it is ready, because no repeat can take its place there. */
-export const detouredCopy: Unapplied = {
+/** How a webhook waits that is stored before its handler runs. It holds no key, and is due only if its delivery takes long, or never ends. */
+export const beforeHandler: Unapplied = {
   isCopy: true,
-  failure: { code: "busy", error: "The tenant's schema did not take it.", delayMs: 0, attempts: undefined },
+  failure: {
+    code: "busy",
+    error: "Its delivery is still running, or its process has died.",
+    delayMs: 5_000,
+    attempts: undefined,
+  },
 };

@@ -5,9 +5,9 @@ import { sourcesParameter, type Sources } from "./routes.ts";
 const lastPositionSql = `
 select case when is_called then last_value + 1023 else 0 end::text as position from inbox.position`;
 
-/** A webhook that has used up its attempts is retried for days, and a copy waits for its sender. So nobody waits for their next attempts. */
+/** A webhook that has used up its attempts is retried for days, so nobody waits for its next attempt. */
 const isAwaited =
-  "((w.last_code is distinct from 'webhook-failing' and w.failed_deliveries is null) or w.state = 'ready' or w.due_at <= statement_timestamp())";
+  "(w.last_code is distinct from 'webhook-failing' or w.state = 'ready' or w.due_at <= statement_timestamp())";
 
 /**
  * Up to a position, or anywhere. A probe of `waiting_ready` for each slot, of `waiting_scheduled`, of

@@ -1,6 +1,6 @@
-// A copy is a webhook in `waiting` whose sender was answered with a failure. The sender's repeat takes its place. If none comes, a worker applies it.
+// A copy is a webhook in `waiting` that its sender may repeat. A worker retries it like any stored webhook, unless a repeat takes its place first.
 import type { Fingerprint, FingerprintMode } from "../../message/fingerprint.ts";
-import { hexArray } from "../array.ts";
+import { hexArray, textArray } from "../array.ts";
 import { onlyValue, query, queryCommitted, type Connection, type StoreCore } from "../connection.ts";
 
 /** A copy that this transaction has locked. */
@@ -48,11 +48,43 @@ export const meetCopy = (
 ): Promise<"reopened" | "awaited" | undefined> =>
   onlyValue(queryCommitted(store, "select inbox.meet_copy($1::text::uuid[]) as found", [hexArray(digests)]));
 
+/** By primary keys. */
+const storedUnder =
+  "w.position = any (array(select m.position from inbox.message m where m.digest = any ($1::text::uuid[])))";
+
+/** A row without a failure that is not due waits for an earlier request. A worker is running a row that is locked. */
+const makeCopySql = `
+update inbox.waiting set failed_deliveries = 0
+ where position = any (array(
+   select w.position from inbox.waiting w
+    where ${storedUnder} and w.source || '' = any ($2::text::text[]) and w.failed_deliveries is null and not w.holds_key
+      and (w.state || '' = 'ready' or (w.state || '' = 'scheduled' and w.last_code is not null))
+      for update skip locked))
+returning 1`;
+
+/** Turns a webhook that one of these sources has stored into a copy, because its sender has repeated it. Resolves with whether there was one. */
+export const makeCopy = async (
+  store: StoreCore,
+  digests: readonly string[],
+  sources: readonly string[],
+): Promise<boolean> => (await query(store, makeCopySql, [hexArray(digests), textArray(sources)])).length > 0;
+
+const refuseSql = `update inbox.waiting w set refused_with = $2::smallint where ${storedUnder}`;
+
+/** Records the status that the sender of a stored or quarantined webhook gets until it is applied. */
+export async function noteRefusal(
+  store: StoreCore,
+  digests: readonly string[],
+  status: number,
+): Promise<void> {
+  await query(store, refuseSql, [hexArray(digests), status]);
+}
+
 /** By the primary keys of both generations, and of `waiting`. */
 const placesSql = `
 select replace(m.digest::text, '-', '') as digest, m.processed_at is not null as "isApplied", w.source, w.fingerprint_mode as mode,
        encode(w.fingerprint, 'hex') as fingerprint, w.failed_deliveries is not null as "isCopy",
-       w.due_at > statement_timestamp() as "isResting"
+       w.due_at > statement_timestamp() as "isResting", w.last_code as code, w.refused_with::int as "refusedWith"
   from inbox.ledger m
   left join lateral (select w.* from inbox.waiting w where w.position = m.position offset 0) w on true
  where m.digest = any ($1::text::uuid[])`;
@@ -67,6 +99,10 @@ export interface Place {
   readonly isCopy: boolean;
   /** Whether it is not due yet, so that no worker has it. */
   readonly isResting?: boolean;
+  /** The code of its last failure. */
+  readonly code?: string;
+  /** See `noteRefusal`. */
+  readonly refusedWith?: number;
 }
 
 /** Finds those of the digests that are in use. */

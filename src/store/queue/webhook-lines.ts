@@ -62,8 +62,8 @@ type WebhookRow = readonly [
 
 function parseLines(text: string | null | undefined, count: number): Lines {
   const lines = Array.from({ length: count }, (): StoredWebhook[] => []);
-  for (const [key, position, type, state, isCopy, dueInMs] of JSON.parse(text ?? "[]") as WebhookRow[])
-    lines[key - 1]!.push({ position: BigInt(position), type: type ?? "", state, isCopy, dueInMs });
+  for (const [key, position, type, state, , dueInMs] of JSON.parse(text ?? "[]") as WebhookRow[])
+    lines[key - 1]!.push({ position: BigInt(position), type: type ?? "", state, dueInMs });
   return lines;
 }
 

@@ -21,8 +21,6 @@ export interface StoredWebhook {
   /** `""` if it has none. */
   readonly type: string;
   readonly state: WebhookState;
-  /** Whether its sender was told to repeat it. */
-  readonly isCopy: boolean;
   /** The time until its next attempt. 0: it is due. */
   readonly dueInMs: number;
 }

@@ -212,6 +212,8 @@ create table inbox.waiting (
   overtaken_as       text collate "C",
   -- Equals due_at while a relay has put the effect off without an attempt, as for a recipient that is paused.
   put_off_until      timestamptz,
+  -- The HTTP status that the sender of this webhook gets until it is applied, because a 2xx would mislead it.
+  refused_with       smallint,
   constraint waiting_pkey primary key (position),
   constraint waiting_state check (state in ('ready', 'scheduled', 'behind', 'quarantined', 'discarded')),
   constraint waiting_due check ((state = 'scheduled') = (due_at is not null))
@@ -363,6 +365,8 @@ create table inbox.worker (
   -- Redelivered messages that the process is running, beside others. Committed before they run. Null: none yet, or a release
   -- before 0.12.0.
   running         uuid[],
+  -- Its host, its process id and its start, so that the next process there knows of its death at once. Null: a release before 0.13.0.
+  process         text,
   constraint worker_pkey primary key (id, queue, source)
 );
 create index worker_open on inbox.worker (queue, lease_until) where closed_at is null;

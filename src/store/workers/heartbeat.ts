@@ -1,4 +1,5 @@
 import { InboxError } from "../../errors.ts";
+import { processName } from "../../util/process-name.ts";
 import { showValue } from "../../util/show-value.ts";
 import { textArray } from "../array.ts";
 import { transaction, query, type Connection, type StoreCore } from "../connection.ts";
@@ -16,9 +17,9 @@ select subject ->> 'successor' as successor from inbox.decision where queue = $1
 
 /** By primary key. */
 const renewSql = `
-insert into inbox.worker as w (id, queue, lease_until, careful, release, failing, failures, failing_routes)
+insert into inbox.worker as w (id, queue, lease_until, careful, release, failing, failures, failing_routes, process)
 values ($1::text::uuid, $2::text, statement_timestamp() + $3::int * interval '1 millisecond', $4::boolean, $5::text, $6::boolean, $7::int,
-        $8::text::text[])
+        $8::text::text[], $9::text)
 on conflict (id, queue, source) do update
    set lease_until = excluded.lease_until, careful = excluded.careful, closed_at = null, failing = excluded.failing, failures = excluded.failures,
        failing_routes = excluded.failing_routes`;
@@ -41,6 +42,15 @@ update inbox.worker set closed_at = statement_timestamp() where id = $1::text::u
 export async function forgetOldWorkers(store: StoreCore): Promise<void> {
   await query(store, forgetOldSql);
 }
+
+/** By `worker_open`. */
+const leasedSql = `
+select process from inbox.worker
+ where queue = $1::text and source = '' and closed_at is null and lease_until >= statement_timestamp() and process is not null`;
+
+/** The `processName` of each worker of a queue that still counts as alive. */
+export const leasedProcesses = async (store: StoreCore, queue: string): Promise<readonly string[]> =>
+  (await query<{ readonly process: string }>(store, leasedSql, [queue])).map((row) => row.process);
 
 /** What a process learns when it renews its lease. */
 export interface Heartbeat {
@@ -93,7 +103,7 @@ export const heartbeat = (
       );
     }
     const note = [health?.failing, health?.failures, health?.routes && textArray(health.routes)];
-    void connection.rows(renewSql, [workerId, queue, leaseMs, careful, version, ...note]);
+    void connection.rows(renewSql, [workerId, queue, leaseMs, careful, version, ...note, processName]);
     const [row] = await connection.rows<Heartbeat>(diedSql, [workerId, queue]);
     return row!;
   });

@@ -11,12 +11,13 @@ import type { VerifiedRequest } from "../http-options.ts";
 import { processKeeping } from "./keep-answer.ts";
 import { outcomeResponse } from "./outcome-response.ts";
 import { Refusal } from "./problem.ts";
+import { refusalResponse } from "./refusal-response.ts";
 import { responseOf } from "./stored-response.ts";
 
 /**
  * Processes an AS4 user message, and answers with its receipt if it is applied or in quarantine. A duplicate gets the receipt
  * of the first message, byte for byte. A message that failed gets no receipt, so that its sender repeats it. A response of the
- * handler is not sent.
+ * handler is sent only if it is a refusal.
  */
 export async function answerAs4(message: Message, verified: VerifiedRequest): Promise<Response> {
   const { signed, options, settings, now } = verified;
@@ -55,6 +56,8 @@ export async function answerAs4(message: Message, verified: VerifiedRequest): Pr
     fallback: () => answerWith(receipt),
   });
   await countTurnedAway(engine, [message], [processed]);
+  const refusal = await refusalResponse([message], [processed], verified);
+  if (refusal !== undefined) return refusal;
   if (processed.settle === "retry") return outcomeResponse(processed);
   if (processed.outcome === "conflict") return responseOf(await answerWith(conflictSignal(partsOf())));
   const stored = answer ?? (await engine.answers.find(message));

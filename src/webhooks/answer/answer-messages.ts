@@ -4,8 +4,9 @@ import { senderIn } from "../../message/senders/sender.ts";
 import { noteExchange } from "../exchange.ts";
 import type { ReceiverSettings, VerifiedRequest } from "../http-options.ts";
 import { processKeeping } from "./keep-answer.ts";
-import { combinedResponse, outcomeResponse } from "./outcome-response.ts";
+import { combinedResponse, isDone, outcomeResponse } from "./outcome-response.ts";
 import { Refusal } from "./problem.ts";
+import { refusalResponse } from "./refusal-response.ts";
 import { emptyAnswer, responseOf } from "./stored-response.ts";
 import { answerAs4 } from "./answer-as4.ts";
 
@@ -27,7 +28,7 @@ export async function answerMessages(
   return answerAs4(first, verified);
 }
 
-function refuseUnreadable(messages: readonly Received[], { format }: ReceiverSettings): void {
+function refuseUnreadable(messages: readonly Received[], { format, isQuestion }: ReceiverSettings): void {
   const unreadable = messages.find(isRejected);
   if (unreadable === undefined) return;
   const { code } = unreadable.rejected;
@@ -36,7 +37,7 @@ function refuseUnreadable(messages: readonly Received[], { format }: ReceiverSet
     const title = "The request contains too many messages, or they are too large.";
     throw new Refusal({ status: 413, code, title });
   }
-  if (format?.name === "as4") {
+  if (format?.name === "as4" || isQuestion(unreadable.type)) {
     throw new Refusal({ status: 400, code, title: "The request contains no readable message." });
   }
 }
@@ -49,6 +50,8 @@ async function answerOne(message: Message, verified: VerifiedRequest): Promise<R
     stored = answered.answer;
     return [answered.processed];
   });
+  const refusal = isDone(processed!) ? undefined : await refusalResponse([message], [processed!], verified);
+  if (refusal !== undefined) return refusal;
   if (processed!.outcome === "duplicate") stored ??= await options.engine.answers.find(message);
   return stored === undefined
     ? outcomeResponse(processed!, settings.settledStatus)
@@ -70,11 +73,12 @@ function forSender(stored: Answer, { options, settings }: VerifiedRequest): Answ
   return fits ? { ...stored, status: settledStatus } : stored;
 }
 
-async function answerBatch(
-  messages: readonly Received[],
-  { request, settings, settle, options: { engine } }: VerifiedRequest,
-): Promise<Response> {
-  noteExchange(messages, { route: engine.route, request });
-  const processed = await settle(messages, (call) => engine.processBatch(messages, call));
-  return combinedResponse(processed, settings.settledStatus);
+async function answerBatch(messages: readonly Received[], verified: VerifiedRequest): Promise<Response> {
+  const { request, settings, settle, options } = verified;
+  noteExchange(messages, { route: options.engine.route, request });
+  const processed = await settle(messages, (call) => options.engine.processBatch(messages, call));
+  return (
+    (await refusalResponse(messages, processed, verified)) ??
+    combinedResponse(processed, settings.settledStatus)
+  );
 }

@@ -1,7 +1,9 @@
+import { hash } from "node:crypto";
 import type { Answer, RequestMark } from "../../inbox/calls/answers.ts";
 import type { Message } from "../../message/message.ts";
 import { countTurnedAway } from "../count-requests.ts";
-import type { VerifiedRequest } from "../http-options.ts";
+import type { ReceiverSettings, VerifiedRequest } from "../http-options.ts";
+import { splitUrl } from "../keep/request-secrets.ts";
 import { processKeeping } from "./keep-answer.ts";
 import { outcomeResponse } from "./outcome-response.ts";
 import { problemResponse } from "./problem.ts";
@@ -19,9 +21,9 @@ export class KeyedRequests {
   readonly #running = new Map<string, RequestMark>();
 
   async answer(message: Message, verified: VerifiedRequest): Promise<Response> {
-    const { request, options } = verified;
+    const { request, options, settings } = verified;
     const { pathname, search } = new URL(request.url);
-    const requestLine = `${request.method} ${pathname}${search}`;
+    const requestLine = storedLine(`${request.method} ${pathname}${search}`, settings);
     const mark = options.engine.answers.markOf(message, requestLine);
     const other = this.#running.get(mark.digest);
     if (other !== undefined) return other.body === mark.body ? inUse() : reused();
@@ -55,7 +57,7 @@ async function answerFirst(
       const stored = await answers.find(message);
       if (stored === undefined) return outcomeResponse(processed);
       // The same body for another URL or method is another operation.
-      if (stored.request !== requestLine) return reused();
+      if (storedLine(stored.request, verified.settings) !== requestLine) return reused();
       return responseOf(stored, { "idempotent-replayed": "true" });
     }
     case "applied":
@@ -66,6 +68,10 @@ async function answerFirst(
       return outcomeResponse(processed);
   }
 }
+
+/** A line with a credential is stored as its hash. Earlier releases have stored it whole. */
+const storedLine = (line: string, { secretNames }: ReceiverSettings): string =>
+  splitUrl(line, secretNames).parameters.length === 0 ? line : hash("sha256", line);
 
 const reused = (): Response =>
   problemResponse({

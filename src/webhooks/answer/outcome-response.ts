@@ -12,7 +12,13 @@ const passing = [
   "consumer-paused",
 ];
 
+// A message with one of these would be in quarantine, unless its route stores nothing.
+const lasting = ["handler-rejected", "invalid-payload", "malformed", "payload-conflict", "late"];
+
 const done: readonly Outcome[] = ["applied", "duplicate", "superseded"];
+
+/** Whether a message is applied, or needs no work. */
+export const isDone = ({ outcome }: Processed): boolean => done.includes(outcome);
 
 /**
  * Returns the response for an outcome if there is no stored response. 204: the message is applied. 202: it is in quarantine.
@@ -30,6 +36,7 @@ export function outcomeResponse(
     return problemResponse({ status: 503, code: "try-again", title, retryAfterMs: retryAfterMs ?? 1_000 });
   }
   const title = "The message could not be handled.";
+  if (lasting.includes(codeOf(error))) return problemResponse({ status: 422, code: codeOf(error), title });
   return problemResponse({ status: 500, code: "handler-failed", title, retryAfterMs: retryAfterMs ?? 1_000 });
 }
 
@@ -37,7 +44,7 @@ export function outcomeResponse(
 export function combinedResponse(all: readonly Processed[], settledStatus: number | undefined): Response {
   const again = all.filter(({ settle }) => settle === "retry");
   if (again.length === 0) {
-    const kept = all.find(({ outcome }) => !done.includes(outcome));
+    const kept = all.find((one) => !isDone(one));
     return outcomeResponse(kept ?? all[0]!, settledStatus);
   }
   const retryAfterMs = Math.max(...again.map((one) => one.retryAfterMs ?? 0));

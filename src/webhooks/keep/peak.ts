@@ -10,7 +10,7 @@ const calmMs = 10_000;
  * are stored at once, and the worker gets the connections.
  *
  * So the route keeps applying webhooks at about its capacity. A request that has found no connection counts only if others
- * got one meanwhile. Webhooks whose sender acts on the answer keep their full time.
+ * got one meanwhile.
  */
 export class Peak {
   readonly #now: () => number;

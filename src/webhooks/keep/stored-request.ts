@@ -1,18 +1,14 @@
 import { PermanentError } from "../../errors.ts";
-import { ensureRequestState } from "../../inbox/stored-webhooks/request-state.ts";
-import type { Message, Received } from "../../message/message.ts";
+import { SecretNotStored } from "../../inbox/failure/failure.ts";
+import { requestStateOf } from "../../inbox/stored-webhooks/request-state.ts";
+import { shownAs } from "../../message/create-message.ts";
+import type { Message } from "../../message/message.ts";
 import { showValue } from "../../util/show-value.ts";
 import { requestHeader, requestIn } from "../../message/stored-webhook.ts";
-import type { AnyRequest } from "../read/served-request.ts";
-
-/** Notes the request of webhooks, so that it is stored with any of them that has to wait. */
-export function noteRequest(webhooks: readonly Received[], request: AnyRequest, source: string): void {
-  const webhook = { request, source };
-  for (const message of webhooks) ensureRequestState(message).webhook = webhook;
-}
+import { onReading, type SecretNames } from "./request-secrets.ts";
 
 /** Stands in for the request of a stored message. It throws for a part that is not stored, because a guess could change the wrong row. */
-export function requestOf(message: Message, secretHeaders: ReadonlySet<string>): Request {
+export function requestOf(message: Message, { withheld }: SecretNames): Request {
   const stored = requestIn(message);
   const request = new Request("http://localhost/", { method: "POST" });
   for (const [name, value] of Object.entries(message.headers)) {
@@ -22,25 +18,47 @@ export function requestOf(message: Message, secretHeaders: ReadonlySet<string>):
       // A format has made this header, and HTTP cannot carry it. It is in `message.headers`.
     }
   }
-  refuseDropped(request.headers, new Set(stored?.dropped ?? secretHeaders), stored?.isCopy === true);
   if (stored !== undefined)
-    return Object.defineProperties(request, { url: { value: stored.url }, method: { value: stored.method } });
+    Object.defineProperties(request, {
+      url: { value: stored.url, configurable: true },
+      method: { value: stored.method },
+    });
+  const { dropped = [...withheld], secretParameters = [] } = stored ?? {};
+  onReading(request, { dropped, secretParameters }, (name, of) => refuseReading(message, name, of));
+  if (stored !== undefined) return request;
   const get = (): never => {
     throw new PermanentError("The URL and method of this request are not stored. Use the message instead.");
   };
   return Object.defineProperties(request, { url: { get }, method: { get } });
 }
 
-/** `null` would say that the sender did not send the header. A copy stays out of quarantine, because its sender's repeat has the header. */
-function refuseDropped(headers: Headers, dropped: ReadonlySet<string>, isCopy: boolean): void {
-  for (const method of ["get", "has"] as const) {
-    const read = headers[method].bind(headers);
-    const value = (name: string): unknown => {
-      if (!dropped.has(name.toLowerCase())) return read(name);
-      throw new (isCopy ? Error : PermanentError)(
-        `The header ${showValue(name)} is not stored with this webhook, because it is secret or the format leaves it out. Read it in verify or principal, and use the message in the handler.`,
-      );
+/**
+ * Returns a webhook as its handler gets it. A delivery shows its secret headers, and a stored webhook throws for them. They are not
+ * enumerable, so a handler that passes all headers on does not store them.
+ */
+export function withSecretHeaders<Data>(message: Message<Data>, names: SecretNames): Message<Data> {
+  const secrets = requestStateOf(message)?.webhook?.secrets;
+  const all = secrets === undefined ? (requestIn(message)?.dropped ?? []) : [...secrets.headers.keys()];
+  const missing = all.filter(
+    (name) => names.has(name) && !names.withheld.has(name) && !(name in message.headers),
+  );
+  if (missing.length === 0) return message;
+  const headers = { ...message.headers };
+  for (const name of missing) {
+    const get = (): string | undefined => {
+      if (secrets === undefined) return refuseReading(message, name, "header");
+      secrets.wereRead = true;
+      return secrets.headers.get(name);
     };
-    Object.defineProperty(headers, method, { value });
+    Object.defineProperty(headers, name, { get });
   }
+  return shownAs(message, { headers });
+}
+
+/** `null` would say that the sender did not send it. A copy stays out of quarantine, because its sender's repeat has the value. */
+function refuseReading(message: Message, name: string, of: string): never {
+  throw new (requestIn(message)?.isCopy === true ? SecretNotStored : PermanentError)(
+    `The ${of} ${showValue(name)} is not stored with this webhook, because it is secret or the format leaves it out. Read it in verify or principal, and use the message in the handler. ` +
+      `If only its name looks secret, give the webhook notSecret: [${showValue(name)}].`,
+  );
 }

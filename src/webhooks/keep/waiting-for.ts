@@ -5,41 +5,38 @@ import { requestStateOf } from "../../inbox/stored-webhooks/request-state.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { isRejected, type Received } from "../../message/message.ts";
 import type { Unapplied } from "../../store/queue/unapplied.ts";
-import { copyWaitMs } from "../../queue/wait-after.ts";
+import { brokenWaitMs } from "../../queue/wait-after.ts";
 import type { Kept, Trouble } from "./keep-rule.ts";
 import { columnsOf } from "../../store/queue/webhook-state.ts";
 import { placeOf } from "../../observe/place-of.ts";
 
-/** The code with which the handler has failed for this delivery. */
-const failedWith = (one: Received): string | undefined => requestStateOf(one)?.failedWith;
-
 /** Says why a webhook has not been settled. */
-export function troubleOf(one: Received, { error, attempts }: Processed): Trouble {
+export function troubleOf(one: Received, { error }: Processed): Trouble {
   if (isRejected(one)) return "unreadable";
   if (codeOf(error) === "consumer-paused") return "paused";
   if (isRefusal(error)) return "refused";
-  const code = failedWith(one);
-  return code === undefined ? "hindered" : causeOf({ code, counts: attempts !== undefined });
+  const failure = requestStateOf(one)?.failedWith;
+  return failure === undefined ? "hindered" : causeOf(failure);
 }
 
-/** Says how a webhook waits that was not applied. Unless the route `keepsCopy`, a worker tries it at once. */
+/** Says how a webhook waits that was not applied. A worker tries it at once, unless its sender `isRepeated`, and so may come first. */
 export function waitingFor(
   one: Received,
   processed: Processed,
-  kept: Kept & { readonly keepsCopy: boolean },
+  kept: Kept & { readonly isRepeated: boolean },
 ): Unapplied {
-  const { error, attempts, retryAfterMs } = processed;
-  const isCopy = kept.as === "copy";
+  const { error, attempts, retryAfterMs = 0 } = processed;
+  const isCopy = kept.answer === "error";
   // Nothing has failed, so it is ready when the pause ends.
   if (troubleOf(one, processed) === "paused") return { isCopy, failure: undefined };
-  const own = failedWith(one) ?? (error instanceof InboxError ? error.code : "handler-failed");
+  const own =
+    requestStateOf(one)?.failedWith?.code ?? (error instanceof InboxError ? error.code : "handler-failed");
   const cause = causeOf({ code: own, counts: attempts !== undefined });
-  // A copy blocks no new request, whatever its state.
-  const state = kept.holdsKey || (isCopy && cause === "broken") ? "blocking" : "failing";
+  const state = kept.holdsKey ? "blocking" : "failing";
   const { code, deferrals } = columnsOf(state, { code: own, counts: cause === "own", deferrals: 0 });
-  const wait = kept.keepsCopy
-    ? { delayMs: copyWaitMs(cause, retryAfterMs), attempts }
-    : { delayMs: 0, attempts: undefined };
+  const wait = kept.isRepeated
+    ? { delayMs: cause === "broken" ? brokenWaitMs(Math.random) : retryAfterMs, attempts }
+    : { delayMs: 0, attempts: isCopy ? attempts : undefined };
   return {
     isCopy,
     failure: { code, error: errorToStore(error), errorPlace: placeOf(error), deferrals, ...wait },

@@ -3,7 +3,7 @@ import { limits } from "../../../src/inbox/limits.ts";
 import { longestWaits, type mustWait } from "../../../src/inbox/stored-webhooks/order-rule.ts";
 import type { Proofs, Round, Step } from "../../../src/inbox/stored-webhooks/round.ts";
 import { retryPolicies, type RetryPolicies } from "../../../src/queue/retry.ts";
-import { copyWaitMs, waitAfter, type Cause } from "../../../src/queue/wait-after.ts";
+import { waitAfter, type Cause } from "../../../src/queue/wait-after.ts";
 import { columnsOf, type StoredWebhook, type WebhookState } from "../../../src/store/queue/webhook-state.ts";
 import { keepRule } from "../../../src/webhooks/keep/keep-rule.ts";
 import { lastRun, type History } from "./histories.ts";
@@ -22,7 +22,6 @@ export interface Seen {
 
 interface Row {
   state: WebhookState;
-  isCopy: boolean;
   dueAt: number;
   attempts: number;
   deferrals: number;
@@ -88,8 +87,8 @@ export class Model {
     return this.#arrived < this.#history.types.length ? this.#arrived * this.#history.gapMs : Infinity;
   }
 
-  #store(webhook: number, state: WebhookState, delayMs = 0, isCopy = false): void {
-    this.#rows[webhook] = { state, isCopy, dueAt: this.#now + delayMs, attempts: 0, deferrals: 0 };
+  #store(webhook: number, state: WebhookState, delayMs = 0): void {
+    this.#rows[webhook] = { state, dueAt: this.#now + delayMs, attempts: 0, deferrals: 0 };
     this.#see("stored", webhook);
   }
 
@@ -106,7 +105,6 @@ export class Model {
         position: positions[i]!,
         type: this.#history.types[i]!,
         state: row.state,
-        isCopy: row.isCopy,
         dueInMs,
       });
     });
@@ -151,13 +149,14 @@ export class Model {
     const trouble = this.#isRefused(webhook) ? "refused" : cause;
     // A worker may get the key before the failed request is stored.
     if (this.#rows.some((row) => row?.state === "held")) this.#work(webhook);
-    const keepsCopy = host === "copies";
-    const route = { keepFailed: !keepsCopy, keepsCopy, keepsAll: true, storeAfterMs };
-    const kept = keepRule(route, { trouble, isServed: true, isWorking: host === "service" });
-    const isCopy = kept.as === "copy";
-    const state =
-      cause === "asked" ? "unordered" : isCopy ? "untried-copy" : kept.holdsKey ? "blocking" : "failing";
-    this.#store(webhook, state, isCopy ? copyWaitMs(cause, askedMs, () => 0.5) : 0, isCopy);
+    const isRepeated = host === "copies";
+    const kept = keepRule(
+      { keeps: true, isRepeated },
+      { trouble, isServed: true, isWorking: host !== "schedule" },
+    );
+    const ownState = kept.answer === "error" ? "untried-copy" : "failing";
+    const state = cause === "asked" ? "unordered" : kept.holdsKey ? "blocking" : ownState;
+    this.#store(webhook, state, !isRepeated ? 0 : cause === "asked" ? askedMs : this.#retry.counted.delayMs);
     for (const row of this.#rows) if (row?.state === "held") row.state = "untried";
   }
 
@@ -209,13 +208,12 @@ export class Model {
     });
     if (counts) row.attempts++;
     const isOvertaken = !counts && overtakenAs !== undefined;
-    const work = row.isCopy ? "copy" : "webhook";
     // The jitter lets later webhooks come back first.
     const jitter = () => 1 - Number(webhook.position) / 4;
     const wait = waitAfter(
       this.#retry,
       {
-        work,
+        work: "webhook",
         cause,
         askedMs,
         attempts: row.attempts,

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { copyWaitMs } from "../../../src/queue/wait-after.ts";
 import { columnsOf } from "../../../src/store/queue/webhook-state.ts";
 import { testInbox } from "../support.ts";
 
@@ -29,12 +28,4 @@ test("the database reads each state as it was written, and as 0.8.0 meant its ro
     ["unordered", "payload-key-missing", 1, 0, null],
   ])
     assert.equal(await read(...columns, null), state);
-});
-
-test("a copy that the database reopens waits as long for its sender as a new copy", async (t) => {
-  const { pool } = await testInbox(t);
-  const { rows } = await pool.query<{ text: string }>(
-    "select pg_get_functiondef('meet_copy'::regproc) as text",
-  );
-  assert.ok(rows[0]!.text.includes(`now_at + interval '${copyWaitMs("own") / 60_000} minutes'`));
 });

@@ -11,7 +11,7 @@ import { recallSpared } from "../../../src/store/queue/spared.ts";
 import { putBackRetries, recallRetries } from "../../../src/store/queue/limited-retries.ts";
 import { recordLoneTimeout } from "../../../src/store/queue/lone-timeouts.ts";
 import { storedSources } from "../../../src/store/queue/stored-sources.ts";
-import { findPlaces, meetCopy } from "../../../src/store/queue/webhook-copies.ts";
+import { findPlaces, makeCopy, meetCopy, noteRefusal } from "../../../src/store/queue/webhook-copies.ts";
 import { readLines } from "../../../src/store/queue/webhook-lines.ts";
 import { quarantineMessage } from "../../../src/store/quarantine/quarantine-message.ts";
 import { entryOf, stored } from "../support.ts";
@@ -143,7 +143,14 @@ export const routeOperations: Operations = {
     await quarantineMessage(store, name, entryOf(first!));
     await pool.query("update quarantine set failed_deliveries = 1 where queue = 'lined'");
     const reopened = await meetCopy(store, [first!.digest]);
-    return [awaited, reopened, (await findPlaces(store, [first!.digest])).length];
+    const isCopy = await makeCopy(store, [second!.digest], [second!.source ?? ""]);
+    await noteRefusal(store, [first!.digest], 403);
+    return [
+      awaited,
+      reopened,
+      isCopy,
+      (await findPlaces(store, [first!.digest])).map((one) => one.refusedWith),
+    ];
   },
   "store a webhook before a later one, and read their line": async ({ store }) => {
     const name = { consumer: "placed", handlerVersion: "1" };

@@ -132,5 +132,5 @@ export const ownText: Readonly<Record<string, string>> = {
   tally: "consumer outcome",
   timeline: "server",
   waiting: "queue state payload_key_id fingerprint_mode fingerprint last_code source overtaken_as",
-  worker: "queue source release failing_routes",
+  worker: "queue source release failing_routes process",
 };

@@ -102,8 +102,8 @@ export const bugs: readonly Bug[] = [
     name: "webhook-left-to-sender",
     harm: "A webhook that fails leaves no copy, so it is lost if its sender gives up.",
     file: "src/webhooks/keep/keep-rule.ts",
-    right: 'return { as: "copy", holdsKey',
-    wrong: 'return { as: "nothing", holdsKey',
+    right: "if (!route.keeps || isQuestion ||",
+    wrong: 'if (!route.keeps || (route.isRepeated && trouble === "own") || isQuestion ||',
   },
   {
     name: "failing-not-listed",

@@ -10,16 +10,16 @@ as $$
 declare
   places bigint[] := array(select m.position from inbox.message m where m.digest = any (digests) and m.position is not null);
   now_at timestamptz := clock_timestamp();
-  later timestamptz := now_at + interval '10 minutes';
+  later timestamptz := now_at + interval '10 seconds';
   entry record;
 begin
   if cardinality(places) = 0 then
     return null;
   end if;
-  -- An operator who decides about the entry locks it too, so only one of the two finds it open.
+  -- An operator who decides about the entry locks it too, so only one of the two finds it open. A webhook that kills its process stays.
   select q.id, q.position, q.attempts, q.failed_deliveries into entry from inbox.quarantine q
    where q.digest = any (digests) and q.position + 0 = any (places) and q.status || '' = 'open'
-     and q.failed_deliveries is not null and q.decision_id is null
+     and q.failed_deliveries is not null and q.decision_id is null and q.code || '' <> 'crashed'
    order by q.id + 0 limit 1 for update;
   if found then
     delete from inbox.quarantine q where q.id = entry.id;

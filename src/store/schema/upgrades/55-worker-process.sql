@@ -1,0 +1,1 @@
+alter table inbox.worker add column if not exists process text;

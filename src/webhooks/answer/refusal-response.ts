@@ -1,0 +1,61 @@
+import { hasCode, ignore } from "../../errors.ts";
+import { isRefusal } from "../../inbox/failure/failure.ts";
+import { needsSender } from "../../inbox/stored-webhooks/request-state.ts";
+import { isRejected, type Received } from "../../message/message.ts";
+import type { Processed } from "../../message/outcome.ts";
+import type { VerifiedRequest } from "../http-options.ts";
+import { isDone } from "./outcome-response.ts";
+import { problemResponse } from "./problem.ts";
+import { responseOf, storedResponse } from "./stored-response.ts";
+
+/**
+ * Returns the response to a request whose sender must not get a 2xx, although its messages may be stored or in quarantine. That is so if
+ * a handler has refused one, now or at an earlier delivery, or has failed after it has read a credential. Otherwise `undefined`.
+ */
+export async function refusalResponse(
+  messages: readonly Received[],
+  outcomes: readonly Processed[],
+  verified: VerifiedRequest,
+): Promise<Response | undefined> {
+  let first: Response | undefined;
+  for (const [i, one] of messages.entries()) {
+    if (isDone(outcomes[i]!)) continue;
+    const response = await refusalOf(one, outcomes[i]!, verified);
+    first ??= response;
+  }
+  return first;
+}
+
+async function refusalOf(
+  one: Received,
+  { error, settle, waitsFor }: Processed,
+  { settings, options: { engine } }: VerifiedRequest,
+): Promise<Response | undefined> {
+  if (isRejected(one)) return undefined;
+  const isQuestion = settings.isQuestion(one.type);
+  // Pub/Sub is a broker. It would repeat a push until it expires, and hold back the later messages of its key.
+  const remembers = !isQuestion && (settings.keeps || !settings.isWebhook);
+  const isExhausted = hasCode(error, "attempts-exhausted");
+  const cause = isExhausted ? error!.cause : error;
+  if (isRefusal(cause)) {
+    const { response } = cause;
+    if (remembers) await engine.answers.noteRefusal(one, response.status).catch(ignore);
+    // A body that is too large, or has been read, does not change the answer.
+    return storedResponse(response, "", settings.maxAnswerBytes).then(responseOf, () =>
+      refusedWith(response.status),
+    );
+  }
+  if (remembers && needsSender(one) && (settle === "retry" || isExhausted))
+    await engine.answers.noteRefusal(one, 500).catch(ignore);
+  if (settle === "retry" || waitsFor === "worker") return undefined;
+  // An earlier release, or your own code, has stored it.
+  if (isQuestion) return refusedWith(409);
+  const places = remembers ? await engine.answers.findStored(one) : [];
+  const status = places.find(({ refusedWith }) => refusedWith !== undefined)?.refusedWith;
+  return status === undefined ? undefined : refusedWith(status);
+}
+
+const refusedWith = (status: number): Response =>
+  status === 304
+    ? new Response(null, { status })
+    : problemResponse({ status, code: "not-applied", title: "The message has not been applied." });
