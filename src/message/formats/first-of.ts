@@ -17,6 +17,7 @@ export function firstOf(...given: readonly Format[]): Format {
     name: `first of ${formats.map((format) => format.name).join(", ")}`,
     identityHeaders: formats.flatMap((format) => format.identityHeaders ?? []),
     idTokens: first.idTokens,
+    producer: first.producer,
     ...(formats.some(({ findsTenant }) => findsTenant) && { findsTenant: true }),
     findsKey: formats.every(({ findsKey }) => findsKey),
     lacksProducer: formats.some(({ lacksProducer }) => lacksProducer),
