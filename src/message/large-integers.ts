@@ -41,10 +41,19 @@ function remember(entry: number | string): void {
   for (const oldest of recent.values().take(mostRecent / 2)) recent.delete(oldest);
 }
 
+/** What Node.js has beyond the types of ES2025. */
+const json = JSON as unknown as {
+  parse(
+    text: string,
+    reviver: (this: object, key: string, value: unknown, context: { source?: string }) => unknown,
+  ): unknown;
+  rawJSON(text: string): object;
+};
+
 /** Like `JSON.parse`, but an integer beyond 2^53 becomes a string of its digits. */
 export function parseKeepingDigits(text: string): unknown {
   if (!mayHoldLargeInteger(text)) return JSON.parse(text);
-  return JSON.parse(text, function (this: object, key, value: unknown, { source }) {
+  return json.parse(text, function (key, value, { source }) {
     if (isLarge(value)) remember(`${key}:${Number(value)}`);
     if (typeof value !== "number" || !isLarge(source)) return value;
     remember(value);
@@ -57,7 +66,7 @@ export function parseKeepingDigits(text: string): unknown {
 export function parseEffectJson(text: string): unknown {
   try {
     if (!mayHoldLargeInteger(text)) return JSON.parse(text);
-    return JSON.parse(text, (_key, value: unknown, { source }) =>
+    return json.parse(text, (_key, value, { source }) =>
       isLarge(source) && source !== String(value) ? source : value,
     );
   } catch {
@@ -65,9 +74,9 @@ export function parseEffectJson(text: string): unknown {
   }
 }
 
-/** Whether a member of an object from `parseKeepingDigits` was a number in the text, and is unchanged. */
-export const wasNumber = (holder: object, key: string, value: unknown): value is string =>
-  typeof value === "string" && numbersIn.get(holder)?.get(key) === value;
+/** For a replacer of `JSON.stringify`: makes a member a number again if `parseKeepingDigits` has made a string of it, and it is unchanged. */
+export const asParsed = (holder: object, key: string, value: unknown): unknown =>
+  typeof value === "string" && numbersIn.get(holder)?.get(key) === value ? json.rawJSON(value) : value;
 
 /**
  * Returns a JSON text as a handler writes it under releases up to 0.12.0, which round large integers: first with numbers, and then with

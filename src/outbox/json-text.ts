@@ -1,5 +1,5 @@
 import { isDate } from "node:util/types";
-import { wasNumber } from "../message/large-integers.ts";
+import { asParsed } from "../message/large-integers.ts";
 import { showValue } from "../util/show-value.ts";
 
 /** Thrown for a value that JSON cannot hold. The message says where it is, but not what it contains. */
@@ -23,7 +23,7 @@ export function jsonText(json: unknown): string {
       throw new NotJsonError(`JSON cannot hold ${kindOf(given)}, which is at ${showValue(path, 200)}.`);
     }
     if (typeof value === "object" && value !== null) paths.set(value, path);
-    return wasNumber(this, key, value) ? JSON.rawJSON(value) : value;
+    return asParsed(this, key, value);
   }
 
   try {

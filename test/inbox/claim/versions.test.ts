@@ -258,7 +258,8 @@ test("versions beyond 2^53 are compared with all their digits", async (t) => {
   const { inbox } = await openPrices(t);
   const outcomes: string[] = [];
   for (const digits of ["9007199254740992", "9007199254740993", "9007199254740992"]) {
-    const message = price("a", JSON.rawJSON(digits) as never, `v${outcomes.length}`);
+    const version = (JSON as unknown as { rawJSON(text: string): number }).rawJSON(digits);
+    const message = price("a", version, `v${outcomes.length}`);
     outcomes.push((await inbox.process(message, record)).outcome);
   }
   assert.deepEqual(outcomes, ["applied", "applied", "superseded"]);
