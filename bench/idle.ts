@@ -78,7 +78,7 @@ const idleConsumer = (pool: pg.Pool, { routes, destinations }: Job) =>
     name: "idle",
     pool,
     routes: named(routes, (producer) => ({
-      webhook: { verify: false as const },
+      webhook: { keepFailed: true, verify: false as const },
       format: formats.json({ producer, idPath: "/id" }),
       handler: () => undefined,
     })),

@@ -34,7 +34,7 @@ export default defineConsumer({
   ${options}
   routes: {
     payments: {
-      ${served ? "" : 'webhook: { verify: { scheme: "standard-webhooks", secret: undefined } },'}
+      ${served ? "" : 'webhook: { keepFailed: true, verify: { scheme: "standard-webhooks", secret: undefined } },'}
       format: formats.json({ producer: "bank", idPath: "/id", tenantFrom: { path: "/tenant" } }),
       validate: z.object({ cents: z.int() }),
       handler: books("payment"),

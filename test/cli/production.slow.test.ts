@@ -21,7 +21,7 @@ export default defineConsumer({
   schema: process.env.SCHEMA,
   pool: (url) => new pg.Pool({ connectionString: url }),
   routes: {
-    orders: { webhook: { verify: false }, format: formats.json({ producer: "shop", idPath: "/id" }), handler() {} },
+    orders: { webhook: { keepFailed: true, verify: false }, format: formats.json({ producer: "shop", idPath: "/id" }), handler() {} },
   },
 });`;
 const directory = resolve(import.meta.dirname, "../..");

@@ -41,7 +41,7 @@ const wrapped: MessageHandler = async (message, context) => (await others(messag
 
 /** Reads each request as a list of events. */
 const format = formats.custom(({ body }) => JSON.parse(Buffer.from(body!).toString()) as Event[]);
-const webhook = { verify: false } as const;
+const webhook = { keepFailed: true, verify: false } as const;
 
 /** Delivers events once, and ends when all are settled. */
 function sourceOf(events: readonly Event[], format: Source["format"]): Source {
@@ -348,7 +348,7 @@ test("a wrapper that calls byType and answers by itself leaves the id free, unle
       return new Response("Received.");
     };
   const routes = {
-    customers: { webhook: { verify: false }, format, handler: answering(others) },
+    customers: { webhook: { keepFailed: true, verify: false }, format, handler: answering(others) },
     both: { handler: answering(quiet, others) },
     payments: { handler: pays },
   } as const;

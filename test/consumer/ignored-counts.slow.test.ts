@@ -54,7 +54,9 @@ async function status(url: string, ...flags: string[]): Promise<string[]> {
 for (const [kind, definition] of Object.entries(kinds))
   test(`by every way in, a message that ${kind} ignores is counted once`, async (t) => {
     const { options, closing, url, pool, admin, logged } = await shop(t);
-    const routes = { orders: { ...definition, format, webhook: { verify: false } } } as const;
+    const routes = {
+      orders: { ...definition, format, webhook: { keepFailed: true, verify: false } },
+    } as const;
     const consumer = closing(defineConsumer({ ...options, routes }));
     const route = consumer.route("orders");
     const ways: readonly ((one: Event) => Promise<unknown>)[] = [

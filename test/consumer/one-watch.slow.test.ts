@@ -84,7 +84,7 @@ test("a pause is logged once for all routes, and a retried delivery is read agai
     if (!isReadable) throw new Error("It has no id.");
     return { producer: "shop", id: "late" };
   });
-  const hook = { webhook: { verify: false }, format, handler: books("hook") } as const;
+  const hook = { webhook: { keepFailed: true, verify: false }, format, handler: books("hook") } as const;
   const never = { handler: () => quarantine("It is not for this route.") };
   const consumer = closing(defineConsumer({ ...options, routes: { ...routes, never, hook } }));
   await consumer.start(quietly);

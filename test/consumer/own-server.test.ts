@@ -32,6 +32,7 @@ test("verify, principal and the handler get one real Request, also through a cop
   const { url, post } = await serve(t, {
     format,
     webhook: {
+      keepFailed: true,
       verify(arrived) {
         called = arrived.url;
         seen.push({ ...arrived }.request);
@@ -91,7 +92,7 @@ test("a receiver of the user's gets a Request with its body, even if it copies t
 test("a body that is too large, too slow or cut off is refused, and uses up no id", async (t) => {
   const { post, begin, bookings } = await serve(t, {
     format,
-    webhook: { verify: false, maxBodyBytes: 100, bodyTimeoutMs: 2_000 },
+    webhook: { keepFailed: true, verify: false, maxBodyBytes: 100, bodyTimeoutMs: 2_000 },
     handler: books("bank"),
   });
   const whole = '{"id":"1"}';

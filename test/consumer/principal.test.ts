@@ -73,7 +73,7 @@ test("a caller cannot send a message as another tenant, unless its principal has
   const tenants: string[] = [];
   const handler: MessageHandler = ({ tenant }) => void tenants.push(tenant);
   let caller: { tenant?: string; producer?: string } = { tenant: "a" };
-  const hook = { webhook: { principal: () => caller }, format: withTenants, handler };
+  const hook = { webhook: { keepFailed: true, principal: () => caller }, format: withTenants, handler };
   const route = closing(defineConsumer({ ...options, routes: { hook } })).route("hook");
 
   assert.equal((await route.fetch(post({ id: "p", tenant: "b" }))).status, 403);
@@ -93,7 +93,11 @@ test("a custom format cannot take the caller's tenant away, or name another by i
     { id: "", tenant: 7 },
   ];
   const format = formats.custom(() => ({ producer: "shop", ...found.shift()! }));
-  const hook = { webhook: { principal: () => ({ tenant: "a" }) }, format, handler: () => undefined };
+  const hook = {
+    webhook: { keepFailed: true, principal: () => ({ tenant: "a" }) },
+    format,
+    handler: () => undefined,
+  };
   const route = closing(defineConsumer({ ...options, routes: { hook } })).route("hook");
   while (found.length > 0) assert.equal((await route.fetch(post({}))).status, 403);
 });
@@ -107,7 +111,7 @@ test("a request that is read only after a retry from quarantine cannot name anot
     if (!isKnown) throw new PermanentError("The schema is unknown.");
     return JSON.parse(Buffer.from(bytes).toString()) as object;
   }, withTenants);
-  const hook = { webhook: { principal: () => ({ tenant: "a" }) }, format, handler };
+  const hook = { webhook: { keepFailed: true, principal: () => ({ tenant: "a" }) }, format, handler };
   const consumer = closing(defineConsumer({ ...options, routes: { hook } }));
   for (const tenant of ["a", "b"])
     assert.equal((await consumer.route("hook").fetch(post({ id: "p", tenant }))).status, 202);
@@ -126,7 +130,10 @@ test("a retried request gets the tenant of a corrected format, if its sender has
   function consumerWith(path: string, timePath: string) {
     const format = formats.json({ producer: "shop", idPath: "/id", tenantFrom: { path }, timePath });
     return closing(
-      defineConsumer({ ...options, routes: { hook: { webhook: { verify: false }, format, handler } } }),
+      defineConsumer({
+        ...options,
+        routes: { hook: { webhook: { keepFailed: true, verify: false }, format, handler } },
+      }),
     );
   }
   const request = post({ id: "p", user: "bob", org: "acme", day: "yesterday", at: new Date() });

@@ -5,7 +5,7 @@ import { books, quietly, shop } from "./support.ts";
 
 const post = (path: string, id: string): Request =>
   new Request(`http://localhost${path}`, { method: "POST", body: JSON.stringify({ id }) });
-const webhook = { verify: false } as const;
+const webhook = { keepFailed: true, verify: false } as const;
 
 test("a renamed route answers at both paths, and applies nothing twice even if its path is its producer", async (t) => {
   const { options, closing, bookings } = await shop(t);

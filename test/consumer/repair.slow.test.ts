@@ -22,7 +22,7 @@ const byOrg = formats.json({ ...ofBank, tenantFrom: { path: "/org" } });
 const route = (format, tenant) => ({
   format,
   tenant,
-  webhook: { verify: false },
+  webhook: { keepFailed: true, verify: false },
   validate: z.object({ cents: z.int() }),
   handler: ({ tenant, id, key, type, time, data }) =>
     data.cents === 0
@@ -36,13 +36,13 @@ export default defineConsumer({
   ${options}
   routes: {
     orgs: route(byOrg),
-    callers: { ...route(byOrg), webhook: { principal: () => ({ tenant: 8 }) } },
+    callers: { ...route(byOrg), webhook: { keepFailed: true, principal: () => ({ tenant: 8 }) } },
     optional: {
       ...route(formats.custom(({ body }) => {
         const event = JSON.parse(Buffer.from(body).toString());
         return { producer: "bank", id: event.id, tenant: event.org };
       })),
-      webhook: { principal: () => ({ tenant: "8" }) },
+      webhook: { keepFailed: true, principal: () => ({ tenant: "8" }) },
     },
     fixed: route(formats.json(ofBank), "7"),
     plain: route(formats.json(ofBank)),

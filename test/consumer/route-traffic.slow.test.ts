@@ -137,7 +137,7 @@ test("each kind of refusal counts under its reason, whatever receiver the route 
       webhook: { principal: ({ headers }) => (headers.has("key") ? { tenant: "a" } : undefined) },
       handler,
     },
-    open: { format, webhook: { verify: fails }, handler },
+    open: { format, webhook: { keepFailed: true, verify: fails }, handler },
     as4: { format: as4(), webhook: { verify: false }, handler },
     pubsub: {
       format,

@@ -83,7 +83,7 @@ for (const seals of [false, true])
           },
           lines: { handler() {} },
           decoding: {
-            webhook: { verify: () => true },
+            webhook: { keepFailed: true, verify: () => true },
             format: formats.decoded(decode, "cloudevents"),
             handler() {},
           },

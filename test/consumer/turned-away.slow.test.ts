@@ -14,7 +14,7 @@ import { books, quietly, shop } from "./support.ts";
 const handler = books("hook");
 const format = formats.json({ idPath: "/id", producer: "bank" });
 const routes: Record<string, RouteDefinition> = {
-  bank: { webhook: { verify: false }, format, handler },
+  bank: { webhook: { keepFailed: false, verify: false }, format, handler },
   kept: { webhook: { verify: false, keepFailed: true }, format, handler },
   api: { webhook: { principal: () => ({ producer: "ann" }) }, format: "idempotency-key", handler },
   stripe: { webhook: stripe({ secret: cases.stripe.secret }), handler },

@@ -162,12 +162,12 @@ const ways: Record<string, Way> = {
   webhook: { request: "the original", bring: (scene) => payments(scene).fetch(post(event)) },
   "webhook with lanes and shared transactions": {
     request: "the original",
-    route: () => ({ webhook: { verify: false }, lanes: 2, transactions: "shared" }),
+    route: () => ({ webhook: { keepFailed: true, verify: false }, lanes: 2, transactions: "shared" }),
     bring: (scene) => payments(scene).fetch(post(event)),
   },
   "list of events": {
     request: "the original",
-    route: () => ({ webhook: { verify: false }, format: listOfEvents }),
+    route: () => ({ webhook: { keepFailed: true, verify: false }, format: listOfEvents }),
     bring: (scene) => payments(scene).fetch(post([event, { ...event, id: "other", account: "bob" }])),
   },
   "stored webhook, by runDue": {
@@ -285,7 +285,7 @@ for (const [name, way] of Object.entries(ways))
         got.push({ producer, id, type, key, tenant, request: describeRequest(context) });
         return act(deed, context);
       }
-      const declared = way.route?.(broker) ?? { webhook: { verify: false } };
+      const declared = way.route?.(broker) ?? { webhook: { keepFailed: true, verify: false } };
       const consumer = defineConsumer({
         name: `shop-${at}`,
         pool: (url) => new pg.Pool({ connectionString: url }),

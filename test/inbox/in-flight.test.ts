@@ -38,7 +38,7 @@ for (const hasSchemas of [false, true])
     const { seen, handler } = noting();
     const format = formats.json({ producer: "shop", idPath: "/id", keyPath: "/key" });
     const hook = {
-      webhook: { verify: false },
+      webhook: { keepFailed: true, verify: false },
       tenant: "acme",
       protect: idempotent(),
       format,

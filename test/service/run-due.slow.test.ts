@@ -54,7 +54,7 @@ const workDue = (
 ) => callOnce(db, { routes: { events: { handler } }, ...changes }, options);
 
 const hooks = (handler: MessageHandler = recordEffect) =>
-  ({ hooks: { format, webhook: { verify: false }, handler } }) as const;
+  ({ hooks: { format, webhook: { keepFailed: true, verify: false }, handler } }) as const;
 
 const request = ({ inbox }: TestInbox, id: string, delayMs?: number) =>
   inbox.process(

@@ -59,7 +59,7 @@ async function startAll(
     schema,
     logger: { ...keepLog().logger, info },
     routes: {
-      hooks: { format, webhook: { path: "/hooks", verify: false }, handler },
+      hooks: { format, webhook: { keepFailed: true, path: "/hooks", verify: false }, handler },
       queue: { source: () => source, handler },
     },
     destinations: { email: () => sent() },

@@ -50,7 +50,7 @@ const declared = defineConsumer({
       },
     },
     proxied: {
-      webhook: { verify: false },
+      webhook: { keepFailed: true, verify: false },
       format: formats.json({ idPath: "/id", producer: "proxy" }),
       handler: () => sql`update account set cents = cents + 1000`,
     },

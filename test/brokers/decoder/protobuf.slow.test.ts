@@ -52,7 +52,7 @@ test("the Protobuf format of docs/sources/decoding.md waits for its registry, an
     import { defineConsumer } from "transactional-inbox";
     const handler = (message) => console.log(message.type, message.json().paid, message.json().refunded);
     const pool = (url) => new pg.Pool({ connectionString: url });
-    const shop = defineConsumer({ name: "shop", pool, routes: { events: { webhook: { verify: false }, format, handler } } });
+    const shop = defineConsumer({ name: "shop", pool, routes: { events: { webhook: { keepFailed: true, verify: false }, format, handler } } });
     // The registry's state, the schema's id, the type's index in its file, and the event's id.
     for (const [state, schemaId, index, id] of [
       ["down", 1, [0], 97], ["reset", 1, [0], 97], ["up", 1, [0], 97], ["up", 1, [2, 2], 98], ["up", 9, [0], 99],

@@ -83,7 +83,7 @@ test("a route with a webhook takes it, and its handlers get the request", async 
     routes: {
       shop: {
         format: formats.json({ idPath: "/id", typePath: "/type", producer: "shop" }),
-        webhook: { verify: false },
+        webhook: { keepFailed: true, verify: false },
         handler: byType({ paid: (_, { request }) => note(request!.method) }, { others: "ignore" }),
       },
     },

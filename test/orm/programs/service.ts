@@ -91,7 +91,7 @@ export class Service {
           ...(way === "shared" && { transactions: "shared", lanes: 1 }),
           ...(way === "webhook" && {
             format: formats.json({ producer: "shop", idPath: "/id" }),
-            webhook: { verify: false },
+            webhook: { keepFailed: false, verify: false },
           }),
         },
       ]),
