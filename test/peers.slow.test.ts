@@ -16,8 +16,6 @@ import { dirname, join, resolve } from "node:path";
 import test from "node:test";
 import { promisify } from "node:util";
 import { build } from "esbuild";
-import postgresJs from "postgres";
-import postgresJs4 from "postgres-4";
 import { bundle, forNode } from "../scripts/bundle.ts";
 import { kafkajs } from "../src/brokers/kafka/kafkajs.ts";
 import { driverFor } from "../src/store/drivers/detect.ts";
@@ -38,27 +36,24 @@ const old = await installPackages(
     "@nestjs/core": "10.4.20",
     "@nestjs/platform-express": "10.4.20",
     kafkajs: "1.16.0",
-    postgres: "3.4.5",
     "postgres-3.3": "npm:postgres@3.3.5",
   },
   ["--ignore-scripts"],
 );
 const loadOld = createRequire(join(old, "package.json"));
 
-test("no version of a peer blocks an install", () => {
+test("only a postgres.js that can stay down after a reset blocks an install", () => {
+  const { postgres, ...others } = manifest.peerDependencies;
+  assert.equal(postgres, ">=3.4.13");
   // For npm, only this range includes all prereleases.
-  assert.deepEqual(new Set(Object.values(manifest.peerDependencies)), new Set(["*"]));
+  assert.deepEqual(new Set(Object.values(others)), new Set(["*"]));
 });
 
-test("postgres.js 3.3 is refused, and 3.4.5 gets a warning", () => {
-  function warningsOf(connect: unknown): string {
-    const warnings: string[] = [];
-    driverFor((connect as () => unknown)()).warnThrough!((text) => void warnings.push(text));
-    return warnings.join();
-  }
-  assert.throws(() => warningsOf(loadOld("postgres-3.3")), /older than 3\.4\. Run: npm install/);
-  assert.match(warningsOf(loadOld("postgres")), /can end the process/);
-  assert.deepEqual([postgresJs, postgresJs4].map(warningsOf), ["", ""]);
+test("postgres.js 3.3 is refused", () => {
+  assert.throws(
+    () => driverFor((loadOld("postgres-3.3") as () => unknown)()),
+    /older than 3\.4\. Run: npm install/,
+  );
 });
 
 test("a source refuses kafkajs 1 before it connects", async () => {
@@ -76,7 +71,7 @@ test("the tests of a declared consumer pass with NestJS 10", async (t) => {
   assert.match(stdout, /# pass [1-9]\d*\n# fail 0/);
 });
 
-test("commands work in a project that has postgres.js 3.4.5 and no pg", async (t) => {
+test("commands work in a project that has postgres.js and no pg", async (t) => {
   const { url, schema, pool } = await testDatabase(t);
   await pool.query("create table orders (id text)");
   const cwd = mkdtempSync(join(tmpdir(), "inbox-peers-"));
@@ -84,7 +79,7 @@ test("commands work in a project that has postgres.js 3.4.5 and no pg", async (t
   for (const name of [...Object.keys(manifest.dependencies), "postgres"]) {
     const link = join(cwd, "node_modules", name);
     mkdirSync(dirname(link), { recursive: true });
-    symlinkSync(join(name === "postgres" ? old : root, "node_modules", name), link);
+    symlinkSync(join(root, "node_modules", name), link);
   }
   const outdir = join(cwd, "node_modules/transactional-inbox");
   const entryPoints = { main: join(root, "src/cli/main.ts"), index: join(root, "src/index.ts") };

@@ -2,15 +2,12 @@ import { invalidOption, type InboxError } from "../../errors.ts";
 import { plainOf } from "../../orm/joined-mark.ts";
 import { hasMethods } from "../../orm/orm-kind.ts";
 import { kindOf } from "../../orm/orm.ts";
-import { unwatched } from "../../util/unwatched.ts";
 import type { Driver } from "./driver.ts";
 import { pgDriver, type PgDriverOptions } from "./pg/pg.ts";
 import type { PgPoolLike } from "./pg/pg-client.ts";
 import { postgresJsDriver } from "./postgres-js.ts";
 import type { PostgresJsLike } from "./postgres-js-client.ts";
 import { describeGiven, otherClientOf, shapeOf } from "./shapes.ts";
-
-const updatePostgresJs = "Run: npm install postgres@^3.4.7";
 
 /** The driver for a pool of `pg` or a client of `postgres`. Throws `invalid-option` for anything else, saying what to give. */
 export function driverFor(pool: unknown, options: PgDriverOptions = {}): Driver {
@@ -22,14 +19,14 @@ export function driverFor(pool: unknown, options: PgDriverOptions = {}): Driver 
     case "postgres.js":
       if (typeof (given as Partial<PostgresJsLike>).options?.max !== "number")
         throw wrong("a client that it does not know", "See docs/advanced/drivers.md.");
-      return warningIfOld(postgresJsDriver(given as PostgresJsLike), given as { reserve: () => unknown });
+      return postgresJsDriver(given as PostgresJsLike);
     case "pg client":
       throw wrong("a single pg client", "A lane needs a connection of its own: give a Pool.");
     case "postgres.js transaction":
       if (!hasMethods(given as object, "typed"))
         throw wrong("a client that it does not know", "See docs/advanced/drivers.md.");
       if (hasMethods(given as object, "begin", "end"))
-        throw wrong("a client of postgres.js older than 3.4", updatePostgresJs);
+        throw wrong("a client of postgres.js older than 3.4", "Run: npm install postgres@^3.4.13");
       throw wrong(
         "a transaction or a reserved connection of postgres.js",
         "Give the sql that postgres(...) returned.",
@@ -54,21 +51,6 @@ export function driverFor(pool: unknown, options: PgDriverOptions = {}): Driver 
           : (otherClientOf(given)?.advice ?? "See docs/advanced/drivers.md."),
       );
   }
-}
-
-/**
- * Up to 3.4.5, a waiting `reserve()` has no `reject`, so a failed connect throws in a socket's listener. The client does not tell its
- * version, so this looks for the defect itself. Minifiers keep the names of properties.
- */
-function warningIfOld(driver: Driver, sql: { readonly reserve: () => unknown }): Driver {
-  if (!/\{\s*reserve:\s*[\w$]+\s*\}/.test(String(unwatched(sql.reserve)))) return driver;
-  return {
-    ...driver,
-    warnThrough(warn) {
-      driver.warnThrough?.(warn);
-      warn(`This version of postgres.js can end the process when a connection is lost. ${updatePostgresJs}`);
-    },
-  };
 }
 
 function wrong(what: string, advice: string): InboxError {

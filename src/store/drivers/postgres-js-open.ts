@@ -10,7 +10,7 @@ export interface OpenConnections {
 /**
  * The client does not show its lists, but it starts and cancels an idle timer for each connection.
  *
- * Also makes the client's `end()` end connections that were reserved when it was called. In 3.4.9, it waits for them forever.
+ * Also makes the client's `end()` end connections that were reserved when it was called. Otherwise it waits for them forever.
  */
 export function openConnections(): OpenConnections {
   const open = new Set<PostgresJsConnection>();
