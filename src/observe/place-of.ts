@@ -8,16 +8,15 @@ const isForeign = (path: string): boolean =>
   path.includes("node_modules") || (own !== undefined && path.startsWith(own));
 
 /** Finds where your own code threw the error: the first frame outside of packages, such as `/app/handler.js:12:5`. */
-export function placeOf(error: unknown): string | undefined {
-  for (const link of causes(error)) {
-    if (link instanceof InboxError) continue;
-    for (const line of framesOf(link)) {
-      const path = frame.exec(line)?.[1];
-      if (path !== undefined && !isForeign(path)) return printable(path);
-    }
-  }
-  return undefined;
-}
+export const placeOf = (error: unknown): string | undefined =>
+  [...causes(error)].flatMap((link) => (link instanceof InboxError ? [] : placesIn(link)))[0];
+
+/** Lists the frames of your own code in one error's stack, the innermost first. */
+export const placesIn = (error: unknown): readonly string[] =>
+  framesOf(error).flatMap((line) => {
+    const path = frame.exec(line)?.[1];
+    return path === undefined || isForeign(path) ? [] : [printable(path)];
+  });
 
 function framesOf(link: unknown): readonly string[] {
   try {

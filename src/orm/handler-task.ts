@@ -57,6 +57,8 @@ export class Task {
   rolledBackAt?: number | undefined;
   /** For a transaction without a callback: the task that uses its object. */
   usedFrom?: Task | undefined;
+  /** An error whose stack has the line at which its code called Knex's `commit()`. */
+  commitCall?: Error;
   /** Whether its code has read Knex's `executionPromise` after calling `commit()`. */
   hasCheckedCommit?: boolean;
   /** The last transaction that `callNesting` has opened inside it. */

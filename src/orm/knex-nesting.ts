@@ -22,6 +22,7 @@ function followTransaction(trx: object, task: Task): object {
  */
 function followCommitCheck(trx: object, task: Task): void {
   replaceMethod(trx, "commit", (call, args) => {
+    if (task.isInCallback) task.commitCall = new Error();
     let promise: unknown = Object.getOwnPropertyDescriptor(trx, "executionPromise")?.value;
     if (promise !== undefined && task.isInCallback)
       Reflect.defineProperty(trx, "executionPromise", {

@@ -1,55 +1,96 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { sql as drizzleSql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/postgres-js";
 import pg from "pg";
 import postgresJs from "postgres";
-import { defineConsumer, type MessageHandler } from "../../src/index.ts";
+import postgresJs4 from "postgres-4";
+import { ignore } from "../../src/errors.ts";
+import { defineConsumer, detached, ignored, type MessageHandler } from "../../src/index.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
-import { books, message, shop } from "./support.ts";
+import { gate, until } from "../support/wait.ts";
+import { books, message, quietly, shop } from "./support.ts";
 
 const write = "insert into public.booking (entry) values ('outside')";
-const warningsIn = (logged: readonly string[]) => logged.filter((line) => line.includes("writes through"));
+type Shop = Awaited<ReturnType<typeof shop>>;
+type Handlers = Readonly<Record<string, MessageHandler>>;
 
-/** Runs each handler twice, and returns the warnings that it caused. */
-async function warningsOf(
-  { options, closing, logged }: Awaited<ReturnType<typeof shop>>,
+const refusal = /writes through the consumer's pool at \S*own-pool\.test\.ts:\d+:\d+/;
+
+/** Checks that each `refused` handler writes nothing and is kept until its fix, and that each `allowed` handler is applied. */
+async function judge(
+  own: Shop,
   pool: { end(): unknown } | (() => { end(): unknown }),
-  handlers: (inner: MessageHandler) => Readonly<Record<string, MessageHandler>>,
-): Promise<Record<string, number>> {
-  const all = handlers(({ id }) => consumer.route("inner").process(message(`inner ${id}`)));
-  const handler: MessageHandler = async (given, context) => void (await all[given.type!]!(given, context));
-  const routes = { outer: { handler }, inner: { handler: books("inner") } };
-  const consumer = closing(defineConsumer({ ...options, pool, routes }));
-  const counts: Record<string, number> = {};
-  for (const type of Object.keys(all)) {
-    const before = warningsIn(logged).length;
-    for (const n of [1, 2]) {
-      const { outcome, error } = await consumer.route("outer").process({ ...message(`${type} ${n}`), type });
-      assert.deepEqual([outcome, error], ["applied", undefined], type);
-    }
-    counts[type] = warningsIn(logged).length - before;
+  { refused, allowed }: Record<"refused" | "allowed", Handlers>,
+): Promise<void> {
+  let isFixed = false;
+  const handler: MessageHandler = (given, context) =>
+    isFixed ? books("fixed")(given, context) : (refused[given.id] ?? allowed[given.id]!)(given, context);
+  const consumer = own.closing(
+    defineConsumer({ ...own.options, pool, routes: { a: { handler, transactions: "own" } } }),
+  );
+  for (const id of Object.keys(refused)) {
+    const { outcome, error } = await consumer.route("a").process(message(id));
+    assert.equal(outcome, "rejected", id);
+    assert.match(String(error), refusal, id);
   }
-  for (const warning of warningsIn(logged)) assert.match(warning, /own-pool\.test\.ts:\d+:\d+/);
-  return counts;
+  assert.deepEqual(await own.bookings(), []);
+  for (const id of Object.keys(allowed)) {
+    const { outcome, error } = await consumer.route("a").process(message(id));
+    assert.deepEqual([outcome, error], ["applied", undefined], id);
+  }
+  // All allowed handlers write one row.
+  assert.equal((await own.pool.query("delete from public.booking")).rowCount, Object.keys(allowed).length);
+  isFixed = true;
+  await own.retryAll();
+  await consumer.start(quietly);
+  const fixed = Object.keys(refused).map((id) => `fixed: ${id}`);
+  assert.deepEqual((await own.booked(fixed.length)).toSorted(), fixed.toSorted());
+}
+
+/** Handlers that are the same for each driver. */
+async function common(t: TestContext, own: Shop, query: (text: string) => PromiseLike<unknown>) {
+  await own.pool.query(`create function public.book() returns void language sql as $$ ${write} $$`);
+  let onTimer: (() => void) | undefined;
+  const timer = setInterval(() => {
+    if (onTimer !== undefined) void query(write).then(onTimer);
+    onTimer = undefined;
+  }, 5);
+  onTestEnd(t, () => clearInterval(timer));
+  const refused: Handlers = {
+    returned: () => query(write),
+    awaited: async () => void (await query(write)),
+    swallowed: async () => void (await query(write).then(ignore, ignore)),
+    ignored: () => query(write).then(ignore, () => ignored("It exists.")),
+    replaced: () => query(write).then(ignore, () => Promise.reject(new Error("Another error."))),
+    floating: () => void query(write).then(ignore, ignore),
+  };
+  const allowed: Handlers = {
+    tx: async (_, { tx }) => void (await tx.query(write)),
+    function: async () => void (await query("select public.book()")),
+    detached: async () => void (await detached(() => query(write))),
+    afterCommit: (_, { afterCommit }) => afterCommit(() => query(write)),
+    timer: () => new Promise<void>((resolve) => (onTimer = resolve)),
+  };
+  return { refused, allowed };
 }
 
 for (const kind of ["fixed", "made"] as const)
-  test(`a handler that writes through the consumer's ${kind} pool of pg gets one warning for each line`, async (t) => {
+  test(`a write through the consumer's ${kind} pool of pg is refused`, async (t) => {
     const own = await shop(t);
     const pool = kind === "fixed" ? own.pool : new pg.Pool({ connectionString: own.url });
     const other = new pg.Pool({ connectionString: own.url });
-    const counts = await warningsOf(own, kind === "fixed" ? pool : () => pool, (inner) => ({
-      query: () => pool.query(write),
-      client: () => inTransaction(pool, (client) => client.query({ text: write })),
-      read: () => pool.query("select from public.booking for update"),
-      tx: (_, { tx }) => tx.query(write),
-      afterCommit: (_, { afterCommit }) => afterCommit(() => pool.query(write)),
-      other: () => other.query(write),
-      inner,
-    })).finally(() => other.end());
-    assert.deepEqual(counts, { query: 1, client: 1, read: 0, tx: 0, afterCommit: 0, other: 0, inner: 0 });
+    onTestEnd(t, () => other.end());
+    const { refused, allowed } = await common(t, own, (text) => pool.query(text));
+    await judge(own, kind === "fixed" ? pool : () => pool, {
+      refused: {
+        ...refused,
+        client: () => inTransaction(pool, (client) => client.query({ text: write })),
+        callback: () => new Promise((resolve) => pool.query(write, resolve)),
+      },
+      allowed: { ...allowed, other: async () => void (await other.query(write)) },
+    });
 
     const routes = { joined: { handler: books("joined") } };
     const joined = own.closing(defineConsumer({ ...own.options, pool, routes })).route("joined");
@@ -57,28 +98,86 @@ for (const kind of ["fixed", "made"] as const)
       assert.equal(Object.hasOwn(client, "query"), false, "A client is wrapped only until its release.");
       await joined.processInTransaction(client, message("joined"), () => client.query(write));
     });
-    await pool.query(write);
-    assert.equal(warningsIn(own.logged).length, 2);
+    assert.equal((await own.bookings()).at(-1), "outside");
   });
 
-test("a handler that writes through the consumer's client of postgres.js gets one warning for each line", async (t) => {
-  const own = await shop(t);
-  const [client, other] = [postgresJs(own.url), postgresJs(own.url)];
-  onTestEnd(t, async () => void (await Promise.all([client.end(), other.end()])));
-  const counts = await warningsOf(own, client, (inner) => ({
-    template: ({ id }) => client`insert into public.booking (entry) values (${id})`,
-    unsafe: () => client.unsafe(write),
-    begin: () => client.begin((tx) => tx`update public.booking set entry = entry where false`),
-    read: () => client.begin((tx) => tx`select from public.booking`),
-    tx: (_, { tx }) => tx.query(write),
-    other: () => other`insert into public.booking (entry) values ('other')`,
-    inner,
-  }));
-  assert.deepEqual(counts, { template: 1, unsafe: 1, begin: 1, read: 0, tx: 0, other: 0, inner: 0 });
+for (const [version, connect] of [
+  [3, postgresJs],
+  [4, postgresJs4 as never],
+] as const)
+  test(`a write through the consumer's client of postgres.js ${version} is refused`, async (t) => {
+    const own = await shop(t);
+    const [client, other] = [connect(own.url), connect(own.url)];
+    onTestEnd(t, async () => void (await Promise.all([client.end(), other.end()])));
+    const { refused, allowed } = await common(t, own, (text) => client.unsafe(text));
+    await judge(own, client, {
+      refused: {
+        ...refused,
+        template: async ({ id }) => void (await client`insert into public.booking (entry) values (${id})`),
+        begin: () =>
+          client.begin(async (tx) => void (await tx`insert into public.booking (entry) values ('a')`)),
+      },
+      allowed: {
+        ...allowed,
+        other: async () => void (await other`insert into public.booking (entry) values ('other')`),
+        builtEarly(_, { afterCommit }) {
+          const unsent = client.unsafe(write);
+          afterCommit(() => unsent);
+        },
+      },
+    });
+  });
+
+test("a branch that goes on after a refusal cannot write through the pool either", async (t) => {
+  const { options, closing, pool, bookings } = await shop(t);
+  const ended = gate();
+  let late: Promise<unknown> | undefined;
+  const handler = () => Promise.all([pool.query(write), (late = ended.opened.then(() => pool.query(write)))]);
+  const route = closing(defineConsumer({ ...options, pool, routes: { a: { handler } } })).route("a");
+  assert.equal((await route.process(message("m"))).outcome, "rejected");
+  ended.open();
+  await assert.rejects(late!, refusal);
+  assert.deepEqual(await bookings(), []);
 });
 
-test("a handler that writes through db on postgres.js gets no warning, and a dry run shows its values", async (t) => {
-  const { options, closing, logged, url, bookings } = await shop(t);
+test("a callback of the application may write on a connection that a running handler has opened", async (t) => {
+  const { options, closing, url, bookings } = await shop(t);
+  const pool = new pg.Pool({ connectionString: url, maxUses: 2 });
+  const [read, written] = [gate(), gate()];
+  async function handler(): Promise<void> {
+    await Promise.all([1, 2, 3, 4].map(() => pool.query("select 1")));
+    read.open();
+    await written.opened;
+  }
+  const route = closing(defineConsumer({ ...options, pool: () => pool, routes: { a: { handler } } })).route(
+    "a",
+  );
+  const processed = route.process(message("m"));
+  await read.opened;
+  pool.query("select 1", () => pool.query(write, written.open));
+  assert.deepEqual([(await processed).outcome, await bookings()], ["applied", ["outside"]]);
+});
+
+for (const driver of ["pg", "postgres.js"])
+  test(`${driver}: a handler may call accept and process, and their callbacks may write through the pool`, async (t) => {
+    const own = await shop(t);
+    const pool = driver === "pg" ? new pg.Pool({ connectionString: own.url }) : postgresJs(own.url);
+    const inner: MessageHandler = (_, { afterCommit }) =>
+      afterCommit(() => (pool instanceof pg.Pool ? pool.query(write) : pool.unsafe(write)));
+    async function handler(): Promise<void> {
+      await consumer.route("inner").process(message("processed"));
+      await consumer.route("inner").accept(message("accepted"));
+      await until(own.bookings, ({ length }) => length === 2);
+    }
+    const routes = { outer: { handler }, inner: { handler: inner } };
+    const consumer = own.closing(defineConsumer({ ...own.options, pool: () => pool, routes }));
+    await consumer.start(quietly);
+    const { outcome, error } = await consumer.route("outer").process(message("outer"));
+    assert.deepEqual([outcome, error], ["applied", undefined]);
+  });
+
+test("a handler that writes through db on postgres.js is not refused, and a dry run shows its values", async (t) => {
+  const { options, closing, url, bookings } = await shop(t);
   const base = { ...options, pool: () => postgresJs(url) };
   const withDrizzle = defineConsumer({
     ...base,
@@ -112,5 +211,4 @@ test("a handler that writes through db on postgres.js gets no warning, and a dry
     );
   }
   assert.deepEqual(await bookings(), ["m0", "m1"]);
-  assert.deepEqual(warningsIn(logged), []);
 });

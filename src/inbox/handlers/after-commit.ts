@@ -17,16 +17,12 @@ export interface CommitCallback {
   readonly item: Item | undefined;
 }
 
-/** Checks a call of `afterCommit`. `settled`: whether the handler has ended. */
-export function commitCallback(
-  call: () => unknown,
-  item: Item | undefined,
-  settled: boolean,
-): CommitCallback {
+/** Checks a call of `afterCommit`, and returns its function. `settled`: whether the handler has ended. */
+export function checkCallback(call: () => unknown, settled: boolean): () => unknown {
   if (settled) throw new InboxError("transaction-sealed", "Call afterCommit before the handler ends.");
   if (typeof call !== "function")
     throw new InboxError("invalid-handler", "afterCommit takes a function: afterCommit(() => notify()).");
-  return { call, item };
+  return call;
 }
 
 /**
@@ -111,7 +107,8 @@ async function runInOrder(
 
 async function runOne({ settings, name }: LaneContext, { call, item }: CommitCallback): Promise<void> {
   try {
-    await outsideHandlers(call);
+    // A lazy query is sent by its `then`, which must not count as a call of a handler either.
+    await outsideHandlers(() => Promise.resolve(call()));
   } catch (error) {
     const subject = item === undefined ? "a batch" : `message ${showValue(item.id)}`;
     const text = `Consumer ${showValue(name.consumer)} applied ${subject}, but its afterCommit callback failed and is not called again: ${settings.log.textOf(error)}`;

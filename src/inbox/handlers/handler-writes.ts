@@ -21,10 +21,12 @@ interface Rollback {
   readonly owner: Task | undefined;
   readonly savepoint: Write;
   readonly statement: Write;
+  /** For a savepoint that the handler has written in SQL: the tick up to which it drops callbacks. Later ones report an SQL error, and stay. */
+  readonly dropsUntil: number | undefined;
 }
 
 /** How the database differs from what a handler's calls have reported. */
-export type Mismatch = "lost" | "not-undone" | "unfinished";
+export type Mismatch = "lost" | "uncommitted" | "not-undone" | "unfinished";
 
 /**
  * Compares what rollbacks have undone with what they should have undone. All tasks of a handler use one connection. So if task A makes a
@@ -35,6 +37,7 @@ export class HandlerWrites {
   #hasSavepoints = false;
   #hasFailedAfterLoss = false;
   #undoneAtLastError = 0;
+  #abortedAt = 0;
   /** The writes that have succeeded, in the order of their answers. */
   readonly #kept: Write[] = [];
   readonly #undone: Write[] = [];
@@ -69,6 +72,7 @@ export class HandlerWrites {
   aborted(): void {
     this.#hasFailedAfterLoss ||= this.#undone.slice(this.#undoneAtLastError).some(isLostChange);
     this.#undoneAtLastError = this.#undone.length;
+    this.#abortedAt = ++this.#tick;
   }
 
   /** Call it in the task that sends a text with commands for savepoints. */
@@ -82,8 +86,16 @@ export class HandlerWrites {
   }
 
   /** A statement has rolled back to a savepoint. */
-  rolledBack(statement: Write, savepoint: Write): void {
-    const rollback = { owner: closest(statement.task, hasSavepoint), savepoint, statement };
+  rolledBack(statement: Write, savepoint: Write, name: string): void {
+    const owner = closest(statement.task, hasSavepoint);
+    const until = Math.min(statement.sentAt, this.#abortedAt || Infinity);
+    const rollback = {
+      owner,
+      savepoint,
+      statement,
+      dropsUntil: owner?.savepoint === name ? undefined : until,
+    };
+    this.#abortedAt = 0;
     this.#rollbacks.push(rollback);
     const from = this.#kept.findLastIndex(({ answeredAt }) => answeredAt < savepoint.sentAt) + 1;
     for (const write of this.#kept.splice(from)) {
@@ -97,6 +109,11 @@ export class HandlerWrites {
     this.#uncommitted.push(task);
   }
 
+  /** The first such transaction whose writes are lost. */
+  get uncommitted(): Task | undefined {
+    return this.#uncommitted.find((task) => this.#hasLostWrites(task));
+  }
+
   #hasLostWrites(task: Task): boolean {
     if (task.hasCheckedCommit === true) return false;
     return this.#undone.some(
@@ -107,7 +124,7 @@ export class HandlerWrites {
   /** Call it when the handler has ended. */
   get mismatch(): Mismatch | undefined {
     if (this.#hasFailedAfterLoss || this.#undone.some(isLostChange)) return "lost";
-    if (this.#uncommitted.some((task) => this.#hasLostWrites(task))) return "lost";
+    if (this.uncommitted !== undefined) return "uncommitted";
     if (this.#kept.some((write) => mustBeGone(write) && changes(write))) return "not-undone";
     return this.#kept.some(isUnfinished) ? "unfinished" : undefined;
   }
@@ -119,7 +136,8 @@ export class HandlerWrites {
 }
 
 /** Whether a function that was given to `afterCommit` must be skipped. */
-export const isSkipped = (callback: Write): boolean => mustBeGone(callback) || isBeside(callback);
+export const isSkipped = (callback: Write): boolean =>
+  mustBeGone(callback) || isBeside(callback) || callback.undoneBy?.dropsUntil !== undefined;
 
 const hasSavepoint = (task: Task): boolean => task.savepoint !== undefined;
 
@@ -136,11 +154,13 @@ const changes = ({ kind, text }: Write): boolean =>
   kind === "effect" || (kind !== "callback" && !leavesNoTrace(text));
 
 function undoes(
-  { owner, savepoint, statement }: Rollback,
+  { owner, savepoint, statement, dropsUntil }: Rollback,
   { kind, task, sentAt, answeredAt }: Write,
 ): boolean {
   // An effect is dropped from the moment at which the savepoint is sent.
   if (kind === "effect") return savepoint.sentAt < sentAt && sentAt < statement.sentAt;
+  if (kind === "callback" && dropsUntil !== undefined)
+    return savepoint.sentAt < sentAt && sentAt < dropsUntil;
   if (kind === "callback")
     return task === owner?.usedFrom && savepoint.answeredAt < sentAt && sentAt < statement.sentAt;
   const isBefore = answeredAt < statement.answeredAt || (kind === "orm" && sentAt < statement.sentAt);

@@ -65,7 +65,7 @@ export class Savepoints {
     const at = this.#open.findLastIndex((savepoint) => savepoint.name === name);
     // A savepoint that the handler has not made is older than all of its own, and than all of its effects.
     if (undone) this.#outbox.drop(this.#open[at]?.asked ?? 0, Math.min(asked, this.#abortedAt ?? asked));
-    if (undone && at >= 0) this.#writes.rolledBack(rollback, this.#open[at]!.made);
+    if (undone && at >= 0) this.#writes.rolledBack(rollback, this.#open[at]!.made, name);
     this.#abortedAt = undefined;
     this.#open.length = undone ? at + 1 : Math.max(at, 0);
   }

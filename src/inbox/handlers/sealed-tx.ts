@@ -1,6 +1,6 @@
 import { causes, codeOf, hasCode, ignore, InboxError } from "../../errors.ts";
 import type { Answered, HandlerWatch } from "../../orm/handler-scope.ts";
-import { currentTask, isUndone, isWithin, undoneError, type Task } from "../../orm/handler-task.ts";
+import { currentTask, isUndone, undoneError, type Task } from "../../orm/handler-task.ts";
 import { onlyReads } from "../../orm/only-reads.ts";
 import { changesData } from "../../util/sql-text/statement-kind.ts";
 import type { Log } from "../../observe/log.ts";
@@ -11,7 +11,7 @@ import { unexpectedRows, type QueryResult, type Statement } from "../../store/st
 import type { HandlerTx } from "../handler.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
 import { HandlerWrites, type Write } from "./handler-writes.ts";
-import { crossedError, droppedByHand, leftNested, lostError } from "./nesting-errors.ts";
+import { crossedError, droppedByHand, leftNested, lostError, uncommittedError } from "./nesting-errors.ts";
 import { Savepoints } from "./savepoints.ts";
 import { controlIn, endsTransaction, type SavepointUse } from "../../util/sql-text/transaction-control.ts";
 import { OutOfTurn, type Turns } from "./turns.ts";
@@ -42,8 +42,6 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   #abortedBy: unknown;
   /** The same, but it stays. A branch may fail with "aborted" just before another branch's rollback. */
   #lastAbortedBy: unknown;
-  /** The task whose statement has aborted the transaction. */
-  #abortedIn: Task | undefined;
   #fault: InboxError | undefined;
   /** Statements that failed, and that the server may never have seen. */
   #unsent: { readonly answer: WatchedAnswer<unknown>; readonly error: unknown }[] | undefined;
@@ -101,7 +99,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       (error: unknown) => {
         this.#running--;
         this.#failed ??= error;
-        if (isFromServer(error)) this.#aborted(error, write?.task);
+        if (isFromServer(error)) this.#aborted(error);
         else if (watched !== undefined) (this.#unsent ??= []).push({ answer: watched, error });
         turns.failed(turn);
       },
@@ -160,20 +158,14 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       // Only a rollback succeeds in an aborted transaction.
       if (error === undefined) this.#abortedBy = undefined;
       else if (isOfNested && hasCode(error, "3B001")) this.#abortedBy ??= crossedError();
-      // Knex's `commit()` resolves even if it fails, so the handler would not know that another branch's error has undone its writes.
-      else if (hasCode(error, "25P02") && use[0]!.command === "release" && this.#isAbortedBeside(task))
-        this.#writes.commitFailed(task!);
+      // Knex's `commit()` resolves even if it fails, so the handler would not know that its writes are gone.
+      else if (hasCode(error, "25P02") && use[0]!.command === "release" && task?.isInCallback === true)
+        this.#writes.commitFailed(task);
     };
   }
 
-  /** Whether a task is a nested transaction that ends by hand, and another task's statement has failed. */
-  #isAbortedBeside(task: Task | undefined): boolean {
-    return task?.isInCallback === true && this.#abortedIn !== undefined && !isWithin(this.#abortedIn, task);
-  }
-
-  #aborted(error: unknown, task: Task | undefined): void {
+  #aborted(error: unknown): void {
     if (hasCode(error, "25P02")) return;
-    this.#abortedIn = task;
     this.#lastAbortedBy = this.#abortedBy ??= error;
     // A savepoint that another task has taken is no failure that an effect could report.
     if (hasCode(error, "3B001")) return;
@@ -200,12 +192,12 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       if (answered !== undefined) answered(error);
       else if (error === undefined) this.#writes.succeeded(write);
       else if (!isFromServer(error)) this.#writes.succeeded(Object.assign(write, { hasFailed: true }));
-      this.#ormAnswered(error, write.task);
+      this.#ormAnswered(error);
     };
   }
 
-  #ormAnswered(error: unknown, task: Task | undefined): void {
-    if (error !== undefined && isFromServer(error)) this.#aborted(error, task);
+  #ormAnswered(error: unknown): void {
+    if (error !== undefined && isFromServer(error)) this.#aborted(error);
     if (--this.#ofOrm === 0) this.#onOrmIdle?.();
   }
 
@@ -334,6 +326,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     if (this.#fault !== undefined || this.#savepoints === undefined) return this.#fault;
     const { mismatch, hasGuessed } = this.#writes;
     if (hasGuessed) this.#parts.log.repeated("warn", "rollback by hand", droppedByHand);
+    if (mismatch === "uncommitted") return uncommittedError(this.#writes.uncommitted!, this.#lastAbortedBy);
     return mismatch && { lost: lostError, "not-undone": crossedError, unfinished: leftNested }[mismatch]();
   }
 

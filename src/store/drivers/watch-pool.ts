@@ -1,7 +1,7 @@
 import { ignore } from "../../errors.ts";
 import { textOf } from "../../orm/orm-kind.ts";
 import { replaced, unwatched } from "../../util/unwatched.ts";
-import { openWatch } from "../built-work.ts";
+import { judgePoolUse, openWatch, withoutWatch } from "../built-work.ts";
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
 
@@ -11,7 +11,7 @@ export interface PoolUse {
   readonly text: string;
   /** Whether it goes to a connection that was taken from the pool. An ORM sends the handler's own transaction in that way. */
   readonly isOnClient: boolean;
-  /** Returns an error whose stack has the line of the call. Call it at once. */
+  /** Returns an error whose stack has the line of the call, if that is known. Call it at once. */
   readonly trace: () => unknown;
 }
 
@@ -25,24 +25,29 @@ function replace(owner: object, name: string, make: (method: Method) => Method):
   return () => void (own ? Reflect.defineProperty(owner, name, own) : Reflect.deleteProperty(owner, name));
 }
 
-/** Reports the calls of a method whose first argument is a statement. */
-const watchQueries = (
-  owner: object,
-  name: string,
-  where: Pick<PoolUse, "pool" | "isOnClient">,
-): (() => void) =>
+/** pg calls the callbacks of other code in the context that has opened or released a connection. They are not the handler's. */
+const unseen = (call: () => unknown): unknown => (openWatch() === undefined ? call() : withoutWatch(call));
+
+/** Watches `query` of a pool or a client of `pg`. */
+const watchQueries = (owner: object, where: Pick<PoolUse, "pool" | "isOnClient">): (() => void) =>
   replace(
     owner,
-    name,
+    "query",
     (method) =>
       function (...args) {
-        if (!where.isOnClient) openWatch()?.onBorrow?.(where.pool);
-        openWatch()?.onPoolUse?.({ ...where, text: textOf(args[0]), trace: () => new Error() });
-        return method.apply(this, args);
+        const error = judgePoolUse({ ...where, text: textOf(args[0]), trace: () => new Error() });
+        if (error === undefined) return method.apply(this, args);
+        const callback = args.at(-1);
+        if (typeof callback === "function") return process.nextTick(callback, error);
+        // For a cursor or a stream, the caller expects no promise.
+        if ("submit" in Object(args[0])) throw error;
+        const rejection = Promise.reject(error);
+        rejection.catch(ignore);
+        return rejection;
       },
   );
 
-/** Tells the running handler's watch about each statement that the handler sends through this pool of `pg` or client of `postgres`. */
+/** Lets the running handler's watch judge each statement that the handler sends through this pool of `pg` or client of `postgres`. */
 export const watchPool = (pool: object): void =>
   typeof pool === "function" ? watchPostgresJs(pool, pool) : watchPg(pool);
 
@@ -51,12 +56,12 @@ interface PgClient {
 }
 
 function watchPg(pool: object): void {
-  watchQueries(pool, "query", { pool, isOnClient: false });
+  watchQueries(pool, { pool, isOnClient: false });
   // Only until its release, because the inbox sends more slowly through a client whose `query` is wrapped.
   function watchClient(client: PgClient): PgClient {
-    const restore = watchQueries(client, "query", { pool, isOnClient: true });
+    const restore = watchQueries(client, { pool, isOnClient: true });
     const { release } = client;
-    client.release = (...args) => (restore(), release.apply(client, args));
+    client.release = (...args) => (restore(), unseen(() => release.apply(client, args)));
     return client;
   }
   replace(
@@ -65,7 +70,7 @@ function watchPg(pool: object): void {
     (connect) =>
       function (...args) {
         openWatch()?.onBorrow?.(pool);
-        const taken = connect.apply(this, args);
+        const taken = unseen(() => connect.apply(this, args));
         const isOfHandler = taken instanceof Promise && openWatch()?.onPoolUse !== undefined;
         return isOfHandler ? (taken as Promise<PgClient>).then(watchClient) : taken;
       },
@@ -77,20 +82,28 @@ interface LazyQuery {
   /** The same function for all queries of one `sql`. */
   readonly handler: object;
   readonly tagged: boolean;
+  readonly executed: boolean;
   readonly strings: readonly string[];
-  /** The stack of its template. */
-  readonly origin: string;
+  /** The queries of a batch. */
+  readonly parts?: readonly LazyQuery[] | undefined;
+  /** The stack of its template. Version 4 has none. */
+  readonly origin?: string;
+  reject(error: Error): void;
 }
 
 /** A template cannot be intercepted, so all clients' queries are seen in their class. This map says which pool a query belongs to. */
-const poolsByHandler = new WeakMap<object, object>();
+const poolsByHandler = new WeakMap<object, Pick<PoolUse, "pool" | "isOnClient">>();
+
+/** Where handlers have called `unsafe`. Such a query is judged when it runs, because it may only be a fragment. */
+const traces = new WeakMap<object, Error>();
 
 /** `sql`: the client itself, or what its `begin` gives to a callback. */
 function watchPostgresJs(sql: object, pool: object): void {
   const unsent = unwatched(Reflect.get(sql, "unsafe") as Method).call(sql, "") as LazyQuery;
-  if (typeof unsent.handler === "function") poolsByHandler.set(unsent.handler, pool);
-  replace(Object.getPrototypeOf(unsent) as object, "handle", watchingTemplates);
-  watchQueries(sql, "unsafe", { pool, isOnClient: sql !== pool });
+  if (typeof unsent.handler === "function")
+    poolsByHandler.set(unsent.handler, { pool, isOnClient: sql !== pool });
+  replace(Object.getPrototypeOf(unsent) as object, "handle", watchingQueries);
+  replace(sql, "unsafe", tracing);
   replace(
     sql,
     "begin",
@@ -106,14 +119,27 @@ function watchPostgresJs(sql: object, pool: object): void {
   );
 }
 
-const watchingTemplates = (handle: Method): Method =>
+const tracing = (unsafe: Method): Method =>
+  function (...args) {
+    const query = unsafe.apply(this, args) as LazyQuery;
+    if (openWatch() !== undefined) traces.set(query, new Error());
+    return query;
+  };
+
+const watchingQueries = (handle: Method): Method =>
   function (...args) {
     const query = this as LazyQuery;
-    const pool = query.tagged ? poolsByHandler.get(query.handler) : undefined;
-    if (pool !== undefined) {
-      openWatch()?.onBorrow?.(pool);
-      const trace = (): unknown => Object.assign(new Error(), { stack: query.origin });
-      openWatch()?.onPoolUse?.({ pool, text: query.strings.join(" $1 "), isOnClient: false, trace });
-    }
-    return handle.apply(this, args);
+    const where = query.executed ? undefined : poolsByHandler.get(query.handler);
+    if (where === undefined) return handle.apply(this, args);
+    openWatch()?.onBorrow?.(where.pool);
+    const error = judgePoolUse({
+      pool: where.pool,
+      isOnClient: where.isOnClient && !query.tagged,
+      text: (query.parts ?? [query]).map(({ strings }) => strings.join(" $1 ")).join(";"),
+      trace: () =>
+        query.tagged && query.origin ? { name: "", message: "", stack: query.origin } : traces.get(query),
+    });
+    if (error === undefined) return handle.apply(this, args);
+    Object.assign(query, { executed: true }).reject(error);
+    void Promise.prototype.then.call(query, ignore, ignore);
   };

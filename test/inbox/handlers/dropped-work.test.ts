@@ -16,6 +16,7 @@ import {
 } from "../../../src/index.ts";
 import { batch } from "../../support/route.ts";
 import { inTransaction } from "../../outbox/support.ts";
+import { testPool } from "../../support/postgres.ts";
 import { gate, message, testInbox } from "../support.ts";
 
 const here = /dropped-work\.test\.ts:\d+:\d+/;
@@ -136,7 +137,8 @@ test("processInTransaction rejects for dropped work, and runs returned statement
 });
 
 test("correct handlers are not failed", async (t) => {
-  const { inbox, pool, effects, logged } = await testInbox(t);
+  const { inbox, schema, effects, logged } = await testInbox(t);
+  const pool = await testPool(t, { schema });
   const atModuleLevel = [sql`select 1`, retryIn(5), quarantine("never")] as const;
   let cache: readonly BuiltStatement[] | undefined;
   const correct: Readonly<Record<string, MessageHandler>> = {

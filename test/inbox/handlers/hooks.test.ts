@@ -131,3 +131,24 @@ test("a callback that fails or hangs is logged, and changes neither the outcome 
   const wrong = await inbox.process(message("b"), (_, { afterCommit }) => afterCommit(1 as never));
   assert.equal(codeOf(wrong.error), "invalid-handler");
 });
+
+test("a rollback to a savepoint in SQL drops its callbacks, except those that report an SQL error", async (t) => {
+  const { inbox } = await testInbox(t);
+  const called: string[] = [];
+  const { outcome } = await inbox.process(message("a"), async (_, { tx, afterCommit }) => {
+    const ask = (name: string) => afterCommit(() => called.push(name));
+    ask("before");
+    await tx.query("savepoint released");
+    ask("released");
+    await tx.query("release released");
+    await tx.query("savepoint undone");
+    ask("undone");
+    await tx.query("select 1 / 0").catch(() => ask("report"));
+    await tx.query("rollback to undone");
+    await tx.query("savepoint second");
+    ask("undone too");
+    await tx.query("rollback to second");
+    ask("after");
+  });
+  assert.deepEqual([outcome, called], ["applied", ["before", "released", "report", "after"]]);
+});

@@ -6,7 +6,10 @@ import { sql, type Kysely } from "kysely";
 import { ignore } from "../../../src/errors.ts";
 import { afterCommit, detached, joined } from "../../../src/joined.ts";
 import { gate } from "../../support/wait.ts";
+import { clients } from "./clients.ts";
 import { fail, openScene } from "./scene.ts";
+
+const uncommitted = /^swallowed-error: A nested transaction could not commit at /;
 
 for (const isJoined of [false, true]) {
   test(`a callback of Knex may roll back, and then write a note, joined: ${isJoined}`, async (t) => {
@@ -106,7 +109,7 @@ test("a message fails if another branch's error keeps Knex's commit() from commi
       .catch(ignore);
     await committed;
   });
-  assert.match(outcome, /^handler-failed: A nested transaction rolled back, and undid a write/);
+  assert.match(outcome, uncommitted);
   assert.deepEqual(await takeRows(), []);
 });
 
@@ -120,11 +123,11 @@ test("a message fails if an error in the transaction around it keeps Knex's comm
     await trx.commit();
     await outer.rollback();
   });
-  assert.match(outcome, /^handler-failed: A nested transaction rolled back, and undid a write/);
+  assert.match(outcome, uncommitted);
   assert.deepEqual(await takeRows(), []);
 });
 
-test("Knex's commit() after its own error rolls back, as without the inbox", async (t) => {
+test("a message fails if its own error keeps Knex's commit() from committing", async (t) => {
   const { handle, orm, write, takeRows } = await openScene(t, "Knex", joined);
   const outcome = await handle(async () => {
     const trx = await (orm as Knex).transaction();
@@ -134,7 +137,46 @@ test("Knex's commit() after its own error rolls back, as without the inbox", asy
     await trx.commit();
     await write("a");
   });
-  assert.deepEqual([outcome, await takeRows()], ["applied", ["a"]]);
+  assert.match(outcome, /could not commit at \S*by-hand\.slow\.test\.ts:\d+/);
+  assert.deepEqual(await takeRows(), []);
+});
+
+for (const name of Object.keys(clients))
+  test(`${name}: a nested transaction that has caught an SQL error does not report success`, async (t) => {
+    const { handle, transaction, write, takeRows } = await openScene(t, name, joined);
+    const outcome = await handle(async () => {
+      const twice = transaction(async (inside) => {
+        await inside("debit");
+        await inside("debit").then(ignore, ignore);
+      });
+      await assert.rejects(twice);
+      await write("note");
+    });
+    assert.deepEqual([outcome, await takeRows()], ["applied", ["note"]]);
+  });
+
+for (const name of Object.keys(clients))
+  test(`${name}: a nested transaction's rollback drops the callbacks of the handler's own afterCommit`, async (t) => {
+    const { handle, transaction } = await openScene(t, name, joined);
+    const called: string[] = [];
+    const outcome = await handle(async (_, context) => {
+      const ask = (id: string) => Promise.resolve(context.afterCommit(() => called.push(id)));
+      await ask("before");
+      await transaction(() => ask("undone").then(fail)).catch(ignore);
+      await transaction(() => ask("kept"));
+    });
+    assert.deepEqual([outcome, called], ["applied", ["before", "kept"]]);
+  });
+
+test("the commit of a Kysely transaction without a callback rejects after an SQL error", async (t) => {
+  const { handle, orm, takeRows } = await openScene(t, "Kysely", joined);
+  const outcome = await handle(async () => {
+    const trx = await (orm as Kysely<unknown>).startTransaction().execute();
+    await sql`insert into orders values ('debit')`.execute(trx);
+    await sql`select 1 / 0`.execute(trx).catch(ignore);
+    await assert.rejects(trx.commit().execute(), { code: "25P02" });
+  });
+  assert.deepEqual([outcome, await takeRows()], ["applied", []]);
 });
 
 const rollingBack = {
@@ -232,7 +274,7 @@ for (const [form, commit] of Object.entries(unchecked))
       await (orm as Knex).raw("select 1 / 0").catch(aborted.open);
       await committed;
     });
-    assert.match(outcome, /^handler-failed: A nested transaction rolled back, and undid a write/);
+    assert.match(outcome, uncommitted);
     assert.deepEqual(await takeRows(), []);
   });
 
