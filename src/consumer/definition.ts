@@ -85,8 +85,6 @@ export interface GivenDefinition<
    *
    * The inbox refuses a client of postgres.js that transforms column names, or has `fetch_types: false`. Version 3.4 of that driver has
    * faults of its own:
-   * - Before 3.4.7, a lost connection can end your process. In later versions too, an unhandled rejection can do that if the database goes
-   *   away just as the driver connects.
    * - If the server ends a connection during a statement, the connection's next query gets that error too.
    * - In your own `sql.begin`, a lost connection can throw an uncaught `TypeError`, and leave the pool one connection short. The inbox's
    *   transactions do not use `sql.begin`.

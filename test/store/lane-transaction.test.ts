@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { StoreFacts } from "../../src/store/connection.ts";
+import type { StoreCore } from "../../src/store/connection.ts";
 import { unclearAnswer } from "../../src/store/stated-answer.ts";
 import { laneTransaction } from "../../src/store/transaction/lane-transaction.ts";
 import { scriptedConnection } from "./scripted-connection.ts";
@@ -8,7 +8,7 @@ import { name } from "./support.ts";
 
 function scripted(answer?: Parameters<typeof scriptedConnection>[0]) {
   const connection = scriptedConnection(answer);
-  const store = { schema: "inbox", sealer: { seals: false } } as StoreFacts;
+  const store = { schema: "inbox", sealer: { seals: false } } as StoreCore;
   const tx = laneTransaction(store, connection, name, {
     isolation: "read committed",
     claimLockTimeoutMs: 100,

@@ -28,6 +28,7 @@ export function scriptedConnection(
       result.catch(ignore);
       return result;
     },
+    pid: () => 1,
     mayChain: () => true,
     status: () => "open",
     onLost: (listener) => void listeners.push(listener),

@@ -125,6 +125,7 @@ export async function commit(attempt: Attempt, { tx, batch, claimed }: Claim, wo
   const borrowing = turn?.close();
   if (borrowing !== undefined) await waitForBorrowers(context, borrowing);
   await sendCommit(tx, work.statements, {
+    end,
     finished: claiming.finish(tx, work),
     onSent: isLast ? lane?.passOn : undefined,
   });
@@ -159,7 +160,7 @@ async function runNew({ context, way, keys, end }: Attempt, { tx, claimed }: Cla
   const { open, behind, later } = claimed;
   const resting = mayBeStored(open[0]!) ? busyLoop.rest() : undefined;
   if (resting !== undefined) await resting;
-  const interrupt = new Interrupt(context, tx, open);
+  const interrupt = new Interrupt(context, tx, open, end);
   if (keys !== undefined) keys.turn.interrupt = (error) => interrupt.end(error);
   try {
     const aside = behind.size > 0 || (later !== undefined && later.size > 0);
@@ -174,15 +175,18 @@ async function runNew({ context, way, keys, end }: Attempt, { tx, claimed }: Cla
       ms: work.workMs,
       route: route.name,
     });
+    // The time runs until the handlers' statements are answered. It never limits the commit.
+    const last = work.statements.findLast(({ ofHandler }) => ofHandler);
+    if (last === undefined) interrupt.close();
+    else last.answer.then(() => interrupt.close(), ignore);
     return work;
   } catch (error) {
     const { item, failure } = blameOf(error);
+    interrupt.limitStatements();
     // An ORM does not tell that the connection of its transaction is lost.
     if (tx.db !== undefined) await tx.healthy(true);
     // A lost connection makes handlers fail in any way.
     throw new Blame(interrupt.lost() ?? failure, item);
-  } finally {
-    interrupt.close();
   }
 }
 
@@ -213,6 +217,7 @@ async function endTrial({ ran, statements }: Work): Promise<never> {
 }
 
 interface Committing {
+  readonly end: Attempt["end"];
   /** The statement that marks the messages as done. */
   readonly finished: Promise<void> | undefined;
   /** Called when COMMIT is sent, unless a handler's statement before it may still take long. */
@@ -227,13 +232,14 @@ interface Committing {
 async function sendCommit(
   tx: LaneTransaction,
   statements: readonly SentStatement[],
-  { finished, onSent }: Committing,
+  { end, finished, onSent }: Committing,
 ): Promise<void> {
   finished?.catch(ignore);
   const returned = statements.some(({ ofHandler }) => ofHandler);
   const waits =
     (returned && !tx.sendsAll()) || statements.some(({ statement }) => statement.expectRows !== undefined);
   if (waits) await succeeded(statements);
+  if (end.timeout !== undefined) throw end.timeout;
   try {
     const committed = tx.commit();
     if (waits || !returned) onSent?.();

@@ -2,6 +2,8 @@
 export class TransactionEnd {
   #outcome: "committed" | "rolled-back" | undefined;
   #listeners: (() => void)[] | undefined;
+  /** Set when a handler's time is up. No commit is sent after that, because a cancel may be on its way. */
+  timeout: Error | undefined;
 
   /** `undefined` while the transaction is open. */
   get outcome(): "committed" | "rolled-back" | undefined {

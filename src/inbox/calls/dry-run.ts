@@ -4,6 +4,7 @@ import { errorToStore, withoutSecrets } from "../../message/error-text.ts";
 import { isRejected } from "../../message/message.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { blameOf } from "../attempt/blame.ts";
+import { TransactionEnd } from "../attempt/transaction-end.ts";
 import { Interrupt } from "../handlers/interrupt.ts";
 import { readPayloads } from "../attempt/read-payloads.ts";
 import { firstFailed, runHandlers, type Stage } from "../handlers/run-handlers.ts";
@@ -130,7 +131,8 @@ async function dryRunOnce(
 ): Promise<DryRun | "again"> {
   const { transaction } = context.settings;
   const tx = await context.store.begin(context.name, { ...transaction, workLockTimeoutMs: lockTimeoutMs });
-  const interrupt = new Interrupt(context, tx, [item]);
+  const ending = new TransactionEnd();
+  const interrupt = new Interrupt(context, tx, [item], ending);
   const recording = recordTransaction(tx, options.values === true);
   const { statements, effects } = recording;
   const end = (answer: DryRunAnswer): DryRun => ({ answer, statements, effects });
@@ -151,8 +153,8 @@ async function dryRunOnce(
     if (isStoreAway(error)) throw error;
     return end(failed(context, error));
   } finally {
-    interrupt.close();
     await tx.rollback();
+    ending.settle("rolled-back");
   }
 }
 

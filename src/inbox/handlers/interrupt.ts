@@ -1,5 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
+import type { TransactionEnd } from "../attempt/transaction-end.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 
@@ -21,8 +22,13 @@ export class Interrupt {
   #ended: Error | undefined;
   #lost: Error | undefined;
   #timer: NodeJS.Timeout | undefined;
+  readonly #tx: LaneTransaction;
+  readonly #transactionEnd: TransactionEnd;
 
-  constructor({ settings, signal }: LaneContext, tx: LaneTransaction, batch: Batch) {
+  constructor({ settings, signal }: LaneContext, tx: LaneTransaction, batch: Batch, end: TransactionEnd) {
+    this.#tx = tx;
+    this.#transactionEnd = end;
+    end.onEnd(() => this.close());
     this.#timeoutMs = settings.handlerTimeoutMs;
     tx.onLost((error) => this.end((this.#lost = error)));
     for (const { pending } of batch)
@@ -43,12 +49,22 @@ export class Interrupt {
    */
   race<T>(handler: PromiseLike<T>): Promise<T> {
     if (this.#timer !== undefined) this.#timer.refresh();
-    else this.#timer = setTimeout(() => this.end(tookTooLong(this.#timeoutMs)), this.#timeoutMs);
+    else this.limitStatements();
     return new Promise<T>((resolve, fail) => {
       this.#rejects.push(fail);
       if (this.#ended !== undefined) fail(this.#ended);
       handler.then(resolve, fail);
     });
+  }
+
+  /** Starts the time if it is not running. It also limits the statements that a handler returns, or leaves running when it fails. */
+  limitStatements(): void {
+    this.#timer ??= setTimeout(() => {
+      const end = this.#transactionEnd;
+      end.timeout = tookTooLong(this.#timeoutMs);
+      void this.#tx.stop(new Promise((resolve) => end.onEnd(resolve)));
+      this.end(end.timeout);
+    }, this.#timeoutMs);
   }
 
   /** The error of the connection, once it is lost. */

@@ -42,7 +42,7 @@ export interface Driver {
    */
   beside?(): { readonly driver: Driver; close(): void };
   /**
-   * Ends the sessions that keep a webhook from being stored: their statement has waited for a lock for seconds, or has outlasted its handler.
+   * Ends the sessions that keep a webhook from being stored: their statement has waited for a lock for seconds.
    * Never rejects. It cannot find them behind a pooler.
    */
   readonly endStalled?: () => Promise<void>;
@@ -82,7 +82,9 @@ export interface DriverConnection {
   /** Names the server process at the other end. Empty: none has answered yet. `undefined`: a pooler is between. */
   readonly server?: (() => string | undefined) | undefined;
   /** The id of the server's process. `undefined` if it is unknown, or a pooler is between. */
-  pid?(): number | undefined;
+  readonly pid?: (() => number | undefined) | undefined;
+  /** Cancels the running statement, and returns true. Only for a driver without `beside`, which never sends COMMIT behind a handler's statement. */
+  readonly cancel?: (() => true) | undefined;
   /** The setting `DateStyle`. */
   dateStyle?(): string | Promise<string>;
   /** Whether a statement that is sent right behind `noJitSql` runs in the same transaction, without a BEGIN. */

@@ -108,9 +108,9 @@ class SilenceWatch {
       this.#overdue().filter((held) => held.hasWebhook === true && held.connection.pid?.() !== undefined);
     if (ofWebhooks().length === 0) return;
     const activity = await askActivity(this.#driver, this.#limits.answerMs);
-    const sessions = ofWebhooks().flatMap(({ connection, isGivenUp }) => {
+    const sessions = ofWebhooks().flatMap(({ connection }) => {
       const session = sessionOf(connection, activity);
-      return session !== undefined && (session.isBlocked || isGivenUp === true) ? [session] : [];
+      return session?.isBlocked === true ? [session] : [];
     });
     if (sessions.length > 0) await endSessions(this.#driver, this.#limits.answerMs, sessions);
   }

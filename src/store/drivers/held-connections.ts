@@ -10,8 +10,6 @@ export interface Held<Wait> {
   hasHandler: boolean;
   /** See `HandlerFormat`. */
   hasWebhook?: boolean | undefined;
-  /** Whether the last statement is a rollback, so that the work before it is of no use any more. */
-  isGivenUp?: boolean;
   /** Set by `noteWaits`, until the statement that was then the last has its answer. */
   wait: Wait | undefined;
 }
@@ -27,7 +25,6 @@ export function hold<One extends Held<unknown>>(all: Set<One>, held: One): Drive
         held.hasHandler = true;
         held.hasWebhook = format.hasWebhook;
       }
-      held.isGivenUp = text === "rollback";
       return (held.last = connection.query<Row>(text, values, format));
     },
     release() {

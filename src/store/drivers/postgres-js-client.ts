@@ -33,6 +33,8 @@ export interface PostgresJsHandle {
 /** A reserved connection. */
 export interface PostgresJsReserved extends PostgresJsHandle {
   release(): void;
+  /** Only version 4 has it. */
+  cancel?(): Promise<void>;
 }
 
 /** The connection object of `postgres`, as its own `sql.begin` uses it. */

@@ -24,6 +24,7 @@ import {
   type PostgresJsReserved,
 } from "./postgres-js-client.ts";
 import { findConnection, isVersion4, type Connection4 } from "./postgres-js-4.ts";
+import { surviveLossWhileConnecting } from "./postgres-js-connecting.ts";
 import { openConnections, type OpenConnections } from "./postgres-js-open.ts";
 import { reserveSurely } from "./postgres-js-reserve.ts";
 import { transactionWatch } from "./transaction-watch.ts";
@@ -48,6 +49,7 @@ const undefinedValue =
  */
 export function postgresJsDriver(sql: PostgresJsLike): Driver {
   checkOptions(sql.options);
+  if (!isVersion4(sql)) surviveLossWhileConnecting(sql);
   const open = openConnections();
   const reserve = isVersion4(sql) ? () => sql.reserve() : reserveSurely(sql, open, () => openOne(sql, open));
   let carefulUntil = 0;
@@ -119,7 +121,7 @@ function resetBackOff({ options }: PostgresJsLike): void {
 }
 
 /**
- * Opens a connection with an ordinary query, so that reserve() finds one at once. In 3.4.9, a reserve() that
+ * Opens a connection with an ordinary query, so that reserve() finds one at once. In version 3, a reserve() that
  * waits for a connection can be forgotten when another connection closes. A query cannot.
  */
 async function openOne(sql: PostgresJsLike, open: OpenConnections): Promise<void> {
@@ -266,6 +268,12 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
     },
     server: () => backend?.server ?? "",
     pid: () => backend?.pid,
+    cancel() {
+      // In version 3, a query's public `cancel()` drops its promise, so a failed connect would end the process.
+      const { canceller, state } = probe as { canceller?(query: object): Promise<void>; state?: object };
+      (handle.cancel?.() ?? canceller?.({ state, active: true }))?.catch(ignore);
+      return true;
+    },
     dateStyle: () => (seen.dateStyle.startsWith("ISO") ? seen.dateStyle : usable.then(() => seen.dateStyle)),
     status: () => (lost ? "lost" : watch.status()),
     onLost(listener) {
@@ -362,14 +370,7 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
   }
 
   function close(error: Error): void {
-    const onlyProbe = !isProbed && unanswered.size === 0;
     rejectAll(error);
-    // If the write of the probe is cancelled, `postgres` never writes to this connection again, not even to reconnect.
-    if (onlyProbe) setImmediate(terminate);
-    else terminate();
-  }
-
-  function terminate(): void {
     if (raw && "terminate" in raw) raw.terminate();
     else raw?.destroy();
   }

@@ -39,11 +39,7 @@ select pid, case when state like 'idle%' then 'idle' when wait_event_type = 'Cli
 export async function askActivity(driver: Driver, answerMs: number): Promise<Activity> {
   try {
     return await beside<Activity>(driver, answerMs, async (connection) => {
-      // After "set role", a user does not see the state of its own sessions.
-      void connection.query("begin");
-      void connection.query("set local role none");
       const { rows } = await connection.query<Session>(sessionsSql);
-      await connection.query("commit");
       return { answer: "given", server: connection.server?.(), sessions: rows };
     });
   } catch (error) {
@@ -60,26 +56,57 @@ select pg_terminate_backend(pid) from pg_catalog.pg_stat_activity
 /** Ends the server's side of silent connections, which would keep its locks. A session that has done anything since stays. Never rejects. */
 export const endSessions = (driver: Driver, answerMs: number, sessions: readonly Session[]): Promise<void> =>
   beside(driver, answerMs, async (connection) => {
-    void connection.query("begin");
-    void connection.query("set local role none");
-    for (const { pid, statement } of sessions) void connection.query(endSql, [pid, statement]);
-    await connection.query("commit");
+    await Promise.all(sessions.map(({ pid, statement }) => connection.query(endSql, [pid, statement])));
   }).catch(ignore);
 
 /** A column with the server's process and the id of its transaction, with a space between them. */
 export const sessionColumn = "concat(pg_backend_pid(), ' ', pg_current_xact_id()) as session";
 
-const endTransactionSql = `
-select pg_terminate_backend(pid) from pg_catalog.pg_stat_activity
- where pid = $1::text::int and backend_xid = xid($2::text::xid8)`;
+/** Reads `sessionColumn`. */
+export function sessionIn(rows: readonly unknown[]): SessionProof {
+  const [pid, id] = String((rows[0] as { session: string }).session).split(" ");
+  return { pid: pid!, id: id! };
+}
 
-/** Ends a session if it is still in this transaction. Rejects if the role may not. */
-export async function endTransaction(
+/** What shows that a session is still in a transaction of the inbox. */
+export type SessionProof =
+  /** Without a pooler: the session on `server` that has had this process id since `heldSince`, by `performance.now()`. */
+  | {
+      readonly pid: number;
+      readonly server: string | undefined;
+      readonly heldSince: number;
+      readonly id?: undefined;
+    }
+  /** The parts of `sessionColumn`. */
+  | { readonly pid: string; readonly id: string };
+
+// If the server does not track activities, the text is empty, and may be a commit too.
+const signalSql = (signal: Signal): string => `
+select case when query in ('commit', '') then false else pg_${signal}_backend(pid) end as "isSent" from pg_catalog.pg_stat_activity
+ where pid = $1::text::int
+   and (backend_xid = xid($2::text::xid8)
+        or extract(epoch from pg_postmaster_start_time())::text = $3::text and backend_start < clock_timestamp() - $4::text::interval)`;
+
+type Signal = "cancel" | "terminate";
+
+/** Cancels a session's statement, or ends the session. Resolves with false if it is spared, because it may be committing. Rejects if the role may not. */
+export async function signalSession(
   from: Driver | Tx,
-  { pid, id }: { readonly pid: string; readonly id: string },
-): Promise<void> {
-  const end = (connection: Tx): Promise<unknown> => connection.query(endTransactionSql, [pid, id]);
-  await ("query" in from ? end(from) : beside(from, 4_000, end));
+  signal: Signal,
+  proof: SessionProof,
+): Promise<boolean> {
+  const send = async (connection: Tx): Promise<boolean> => {
+    const known =
+      proof.id !== undefined
+        ? [proof.id, null, null]
+        : [null, proof.server, `${Math.floor(performance.now() - proof.heldSince)} ms`];
+    const { rows } = await connection.query<{ isSent: boolean }>(signalSql(signal), [
+      String(proof.pid),
+      ...known,
+    ]);
+    return rows[0]?.isSent !== false;
+  };
+  return "query" in from ? send(from) : beside(from, 4_000, send);
 }
 
 /** Beside the pool if possible, because all of its connections may be silent. */
@@ -92,7 +119,10 @@ async function beside<T>(
   let connection: DriverConnection | undefined;
   try {
     connection = await own.connect(answerMs);
-    const answer = use(connection);
+    // After "set role", a user does not see the state of its own sessions.
+    void connection.query("begin");
+    void connection.query("set local role none");
+    const answer = use(connection).finally(() => connection!.query("commit"));
     if (!(await within(answer, answerMs))) connection.discard();
     return await answer;
   } finally {

@@ -85,6 +85,8 @@ export class Chain {
       },
       sendsAll: connection.sendsAll,
       server: connection.server,
+      pid: connection.pid,
+      cancel: connection.cancel,
       status: connection.status,
       onLost: (listener) => void (link.lost === undefined ? listeners.push(listener) : listener(link.lost)),
       release,

@@ -1,8 +1,8 @@
 import { hasCode, ignore, InboxError } from "../../errors.ts";
 import { hexArray, textArray } from "../array.ts";
-import { connectionOver, type StoreFacts } from "../connection.ts";
+import { connectionOver, type StoreCore } from "../connection.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
-import { sessionColumn } from "../drivers/server-activity.ts";
+import { sessionColumn, sessionIn, signalSession, type SessionProof } from "../drivers/server-activity.ts";
 import { bundleStatement } from "../effects/bundle.ts";
 import type { AskedEffect, NewEffect } from "../effects/effect.ts";
 import { noteCommitted, noteRequests } from "../effects/requests.ts";
@@ -48,6 +48,7 @@ import {
 } from "./key-locks.ts";
 import { changeLockTimeoutSql, lockWithin, restoreLockTimeoutSql } from "./lock-waits.ts";
 import { InboxStatement, roleColumn, roleIn, sendInRole } from "./own-role.ts";
+import { stopStatement } from "./stop-statement.ts";
 import { findResults, keepResults, type KeptResult } from "../ledger/results.ts";
 
 export type IsolationLevel = "read committed" | "repeatable read" | "serializable";
@@ -73,8 +74,6 @@ export interface BeginOptions {
   readonly shared?: boolean | undefined;
   /** See `HandlerFormat`. */
   readonly hasWebhook?: boolean | undefined;
-  /** If given, the first statement also reads `sessionColumn`. That saves a round trip. */
-  readonly onSession?: (session: string) => void;
 }
 
 /**
@@ -163,6 +162,10 @@ export interface LaneTransaction {
   /** Whether the transaction can still commit. Asks the server only if the driver does not know. */
   healthy(suspect: boolean): Promise<boolean> | boolean;
   onLost(listener: (error: Error) => void): void;
+  /** Identifies its session on the server. Without a direct connection, that is known after its first statement. */
+  session(): SessionProof | undefined;
+  /** Stops the statement that runs, unless that is the commit. `ended` resolves when the transaction has ended. */
+  stop(ended: Promise<void>): Promise<void>;
   /**
    * Resolves only if the server answered COMMIT. Rejects with `commit-refused` (nothing is committed), `commit-unknown`
    * (unknown), or the server's own error (nothing is committed).
@@ -202,7 +205,7 @@ const withCopiesSql = `${copiesColumn("$2")}, ${roleColumn}`;
 
 /** Begins a transaction on a connection of the pool. */
 export function beginTransaction(
-  store: StoreFacts,
+  store: StoreCore,
   connection: DriverConnection,
   name: ConsumerName,
   options: BeginOptions,
@@ -217,7 +220,7 @@ export function beginTransaction(
  * pipelines: `begin` and the claim travel together, and so do the work and, if the caller does not wait, the commit.
  */
 export function laneTransaction(
-  store: StoreFacts,
+  store: StoreCore,
   connection: DriverConnection,
   name: ConsumerName,
   options: BeginOptions,
@@ -232,10 +235,16 @@ export function laneTransaction(
   let over = false;
   /** The role in which the transaction began. */
   let role: string | undefined;
-  const { keys = [], onSession, line } = options;
+  const pid = connection.pid?.();
+  let session: SessionProof | undefined =
+    pid === undefined ? undefined : { pid, server: connection.server?.(), heldSince: performance.now() };
+  /** A cancel may arrive late, so nobody else gets the connection after it. */
+  let isCancelled = false;
+  const release = (): void => (isCancelled ? connection.discard() : connection.release());
+  const { keys = [], line } = options;
   const [lockColumn, key] =
     keys.length > 1 ? [allLocksColumn("$1"), textArray(keys)] : [keyColumn("$1"), keys[0]];
-  const more = onSession === undefined ? "" : `, ${sessionColumn}`;
+  const more = pid !== undefined ? "" : `, ${sessionColumn}`;
   const opening = (text: string, values: Statement["values"]): Statement =>
     line === undefined ? { text: text + more, values } : withLineColumn({ text: text + more, values }, line);
   let lines: Lines | undefined;
@@ -262,7 +271,7 @@ export function laneTransaction(
     role = roleIn(rows);
     locked ||= lockedIn(rows);
     if (line !== undefined) lines = linesIn(rows, line);
-    onSession?.((rows[0] as { session: string }).session);
+    if (pid === undefined) session = sessionIn(rows);
   }
 
   /** Sends a statement of the inbox after handlers have run. */
@@ -298,7 +307,7 @@ export function laneTransaction(
     } catch (error) {
       // A server's answer with an SQLSTATE is a definite no, except when it says that the server itself is going away.
       if (isServerError(error) && !error.code.startsWith("57P")) {
-        connection.release();
+        release();
         throw error;
       }
       connection.discard();
@@ -307,11 +316,11 @@ export function laneTransaction(
       });
     }
     if (command === "COMMIT") {
-      connection.release();
+      release();
       return noteCommitted(schema, requested);
     }
     if (command === "ROLLBACK") {
-      connection.release();
+      release();
       throw new InboxError(
         "commit-refused",
         "The server answered COMMIT with ROLLBACK: a statement had failed.",
@@ -328,11 +337,21 @@ export function laneTransaction(
       await connection.query("rollback");
       // The server only reads since a failover. The pool's next connection may reach the new primary.
       if (hasCode(reason, "25006") || hasCode(reason, "store-unavailable")) connection.discard();
-      else connection.release();
+      else release();
     } catch {
       // The server rolls back what its connection leaves open.
       connection.discard();
     }
+  }
+
+  async function cancel(): Promise<boolean> {
+    isCancelled = true;
+    return connection.cancel?.() ?? signalSession(store.driver, "cancel", session!);
+  }
+
+  async function close(): Promise<void> {
+    connection.discard();
+    if (session !== undefined) await signalSession(store.driver, "terminate", session);
   }
 
   return {
@@ -466,6 +485,8 @@ export function laneTransaction(
         : true;
     },
     onLost: (listener) => connection.onLost(listener),
+    session: () => session,
+    stop: (ended) => stopStatement({ ended, cancel: pid === undefined ? undefined : cancel, close }),
     commit,
     requested,
     rollback,

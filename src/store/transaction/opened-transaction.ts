@@ -2,12 +2,13 @@ import { codeOf, causes, ignore, InboxError } from "../../errors.ts";
 import { outsideHandlers } from "../../orm/handler-scope.ts";
 import type { Orm } from "../../orm/orm.ts";
 import { query, type StoreCore } from "../connection.ts";
-import { endTransaction } from "../drivers/server-activity.ts";
+import { signalSession } from "../drivers/server-activity.ts";
 import { fromOrm } from "../drivers/user-transaction.ts";
 import { noteCommitted } from "../effects/requests.ts";
 import type { ConsumerName } from "../store.ts";
 import { laneTransaction, type BeginOptions, type LaneTransaction } from "./lane-transaction.ts";
 import { connectionIn, isFromServer } from "./orm-connection.ts";
+import { stopStatement } from "./stop-statement.ts";
 import { overhear, type Overheard } from "../drivers/pg/overheard.ts";
 
 /** An ORM's transaction function that waits for the inbox. */
@@ -54,10 +55,7 @@ export async function openedTransaction(
 ): Promise<OrmTransaction> {
   const connection = connectionIn(fromOrm(db, orm));
   const heard = overhear(client);
-  /** The transaction's id and the server's process. They are only asked for if the client cannot be heard. */
-  let id: string | undefined;
-  let pid: string | undefined;
-  const closable: Closable = { discard: heard?.close ?? (() => void endOnServer().catch(ignore)) };
+  const closable: Closable = { discard: () => void close().catch(ignore) };
   let supervisor: Supervisor | undefined;
   // The chain only counts this connection.
   const counted = await options.chain?.next(() => Promise.resolve(connection));
@@ -68,25 +66,22 @@ export async function openedTransaction(
   });
   if (options.isolation !== "read committed")
     void connection.query(`set transaction isolation level ${options.isolation}`);
-  const onSession = (session: string): void => void ([pid, id] = session.split(" "));
-  const tx = laneTransaction(store, connection, name, heard ? options : { ...options, onSession });
+  const tx = laneTransaction(store, connection, name, options);
 
-  /** Ends the session from outside. If the inbox's role may not do that, the ORM's own may. */
-  async function endOnServer(): Promise<void> {
-    if (pid === undefined || id === undefined) return;
-    const session = { pid, id };
-    await endTransaction(store.driver, session).catch(() =>
-      orm.transaction((other) => endTransaction(fromOrm(other, orm), session), {
-        connectTimeoutMs: options.connectTimeoutMs,
-        shared: false,
-      }),
+  /** Closes the connection if it can, and ends the session from outside. If the inbox's role may not do that, the ORM's own may. */
+  async function close(): Promise<void> {
+    heard?.close();
+    const session = tx.session();
+    if (session === undefined) return;
+    await signalSession(store.driver, "terminate", session).catch(() =>
+      orm.transaction(
+        async (other) => void (await signalSession(fromOrm(other, orm), "terminate", session)),
+        {
+          connectTimeoutMs: options.connectTimeoutMs,
+          shared: false,
+        },
+      ),
     );
-  }
-
-  /** Asks for the transaction's id, which also shows that no statement has failed. */
-  async function readId(): Promise<string> {
-    const { rows } = await connection.query<{ id: string }>("select pg_current_xact_id()::text as id");
-    return (id = rows[0]!.id);
   }
 
   /** Throws unless the server says that the transaction is committed. `failure`: the ORM's error. */
@@ -94,14 +89,14 @@ export async function openedTransaction(
     // Without an answer, the id does not help: a server that has crashed may give it to another transaction.
     if (failure !== undefined && (!isFromServer(failure) || isShutdown(failure)))
       throw unknownCommit(failure);
-    const [row] = await query<{ status: string }>(store, statusSql, [id]);
+    const [row] = await query<{ status: string }>(store, statusSql, [tx.session()?.id]);
     if (row?.status !== "committed") throw failure ?? refusedCommit();
   }
 
   // Not a spread, which took 1% of a message's processor time with Prisma.
   return Object.assign<
     LaneTransaction,
-    Pick<OrmTransaction, "db" | "supervise" | "healthy" | "commit" | "rollback">
+    Pick<OrmTransaction, "db" | "supervise" | "healthy" | "stop" | "commit" | "rollback">
   >(tx, {
     db,
     supervise(given) {
@@ -110,12 +105,13 @@ export async function openedTransaction(
     },
     healthy: () =>
       (heard?.untroubled() ?? orm.untroubled?.(db)) === true ||
-      readId().then(
+      connection.query("select 1").then(
         () => true,
         () => false,
       ),
+    // The ORM may be behind a pooler, so nothing is cancelled.
+    stop: () => stopStatement({ ended, close }),
     async commit() {
-      if (heard === undefined && id === undefined) await readId();
       await connection.answered();
       end();
       const failure = (await ended) as Error | undefined;

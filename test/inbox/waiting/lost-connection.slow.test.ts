@@ -10,7 +10,6 @@ import { onTestEnd } from "../../support/cleanup.ts";
 import { faultProxy } from "../../support/fault-proxy.ts";
 import { testPool } from "../../support/postgres.ts";
 import { ownServer } from "../../support/server.ts";
-import { hideStrayRejection } from "../../support/stray-rejection.ts";
 import { until } from "../../support/wait.ts";
 import { listSource } from "./support.ts";
 import { TestRoute } from "../../support/route.ts";
@@ -68,9 +67,8 @@ for (const driver of ["pg", "postgres.js"] as const) {
     const pool = await testPool(t, { url: server.url, schema: "inbox" });
     await migrate(pool);
     await pool.query("create table inbox.applied (message_id text not null)");
-    hideStrayRejection(t);
     const sql = postgresJs(server.url, { max: 8, onnotice: () => undefined });
-    // After a lost connection it may wait for ever without (postgres 3.4.9).
+    // After a lost connection it may wait for ever without.
     onTestEnd(t, () => sql.end({ timeout: 1 }));
     const retry = { delayMs: 50, maxAttempts: 2 };
     const inbox = new TestRoute({
@@ -132,7 +130,6 @@ test("a crash of the server counts only against a suspect that ran without a sus
   const server = await ownServer(t, { log_min_messages: "fatal" });
   const pool = await testPool(t, { url: server.url, schema: "inbox" });
   await migrate(pool);
-  hideStrayRejection(t);
   // This driver does not tell the other connections that they were not the cause.
   const sql = postgresJs(server.url, { max: 10, onnotice: () => undefined });
   onTestEnd(t, () => sql.end({ timeout: 1 }));

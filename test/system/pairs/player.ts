@@ -1,7 +1,6 @@
 // What is built with each version of the product. The processes that play cases load it, and so do the modules of their commands.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isOfTheStage } from "./oracle/exceptions.ts";
 import { play } from "./play.ts";
 import { worlds, type Job } from "./world/world.ts";
 
@@ -47,7 +46,6 @@ export function serve(): void {
   process.on("unhandledRejection", (error) => {
     const id = current.getStore();
     if (id === undefined) throw error;
-    if (isOfTheStage.rejection(error)) return;
     worlds.get(id)?.oracle.fail("the service keeps running", String((error as Error).stack));
   });
   process.on("disconnect", () => process.exit());

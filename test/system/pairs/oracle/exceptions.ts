@@ -207,13 +207,11 @@ export const exceptions: readonly Exception[] = [
   },
 ];
 
-/** What the test's own server or a driver causes, and the product cannot prevent. */
+/** What the test's own server causes, and the product cannot prevent. */
 export const isOfTheStage = {
   /** The server does not wait for the disk, and its clock jumps. */
   finding: (code: string): boolean => ["commits-lost", "clock", "old-transaction"].includes(code),
   /** After a jump of the clock, a source that is being read looks stalled until its next report. */
   advice: ({ release }: World, command: string): boolean =>
     new RegExp(`retention retire .*--consumer ${release.name}( |$)`).test(command),
-  /** No caller of postgres.js can catch the end of a connection that is still fetching its types. */
-  rejection: (error: unknown): boolean => String((error as { query?: string }).query).includes("typarray"),
 };

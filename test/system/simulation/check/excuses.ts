@@ -202,9 +202,9 @@ export function heldByOperator(
 export const missedPause = (journal: Journal, process: number, from: number, to: number): Event[] =>
   between(journal, ["stall", "freeze"], [from, to], [process]);
 
-/** A run that cannot connect at its start ends its process. So does postgres.js, if it loses a connection that it is opening. */
+/** A run that cannot connect at its start ends its process. */
 export const failedStart = (journal: Journal, { start, startedAt }: Member, failure: string): Event[] =>
-  /(connect|database system)[^]*A part has ended|CONNECTION_CLOSED/i.test(failure)
+  /(connect|database system)[^]*A part has ended/i.test(failure)
     ? between(journal, ["cut", "broker", "stall", "freeze"], [startedAt, undefined], [start.process])
     : [];
 
