@@ -8,7 +8,11 @@ type NotUndefined = null | string | number | boolean | bigint | symbol | NotAnAr
 
 /** What a value of this type must also be, to become a parameter. `unknown`, `any` and arrays of them are only checked at run time. */
 export type SqlValue<Value> = Value &
-  ([unknown] extends [Value] ? unknown : [unknown[][]] extends [Value] ? {} | null : NotUndefined);
+  ([unknown] extends [Value]
+    ? unknown
+    : [unknown[][]] extends [Value]
+      ? NonNullable<unknown> | null
+      : NotUndefined);
 
 /** PostgreSQL's arrays have up to six dimensions, and a JavaScript array may contain itself. */
 const holdsUndefined = (value: unknown, depth = 0): boolean =>

@@ -56,9 +56,9 @@ export function types<Id extends string, Any>(given: {
   // eslint-disable-next-line @typescript-eslint/no-explicit-any
   parsed: any;
 }): unknown[] {
-  const { id, any, optional, list, lists, unknowns, record, shape, parsed } = given;
+  const { id, any, optional, list, lists, unknowns, record, shape } = given;
   return [
-    sql`${id} ${[id]} ${any ?? null} ${optional ?? null} ${lists} ${unknowns} ${record} ${shape} ${parsed}`,
+    sql`${id} ${[id]} ${any ?? null} ${optional ?? null} ${lists} ${unknowns} ${record} ${shape} ${given.parsed}`,
     sql`${missing} ${missing ?? null} ${new Date()} ${Buffer.from("")} ${1n} ${sql`1`} ${[] as const}`,
     sql(null as unknown as TemplateStringsArray, ...unknowns),
     // @ts-expect-error It may be undefined.

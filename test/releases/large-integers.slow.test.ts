@@ -53,7 +53,7 @@ test("a forwarded body is no conflict across an upgrade or a rollback", async (t
     closing(
       release.defineConsumer({
         ...options,
-        routes: { orders: { handler: (message, context) => work(message, context as never) } },
+        routes: { orders: { handler: (message, context) => work(message, context) } },
         destinations: { erp: () => release.sent() },
       }),
     );

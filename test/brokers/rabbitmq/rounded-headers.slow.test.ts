@@ -13,7 +13,7 @@ test("a header that the client has rounded is left out, is never an id or a key,
   const headers = { order, orders: ["1", order], at: long(1700000000123456789n), count: long(5n) };
   await rabbit.publish("{}", { messageId: "m1", headers });
   const got = await until(() => rabbit.admin.get(rabbit.queue, { noAck: true }), Boolean);
-  const delivery = rawDelivery(amqpMessage(got as never), { queue: "q" } as never, assert.fail);
+  const delivery = rawDelivery(amqpMessage(got as never), { queue: "q" }, assert.fail);
   const read = (format: ReturnType<typeof formats.rabbitmq>) => {
     const [item] = format.read(delivery);
     assert.ok(item?.kind === "message");
