@@ -176,7 +176,8 @@ test("does not acknowledge or count when the answer to COMMIT is lost; the redel
 });
 
 test("warns once when handlers write elsewhere than into their transaction (CLM-16)", async (t) => {
-  const { inboxWith, pool, logged } = await testInbox(t);
+  const { inboxWith, schema, logged } = await testInbox(t);
+  const pool = await testPool(t, { schema });
   const some = (name: string) => Array.from({ length: 60 }, (_, i) => message(`${name}${i}`, { key: "k" }));
   const [careful, careless] = [inboxWith({ consumer: "careful" }), inboxWith({ consumer: "careless" })];
   await careful.processBatch(some("m"), recordEffect);
@@ -192,7 +193,7 @@ test("does not deadlock handlers that use the pool instead of their tx (DRV-05)"
   const { inbox, pool } = await testInbox(t, { lanes: 4 }, { max: 5 });
   const outcomes = await inbox.processBatch(
     Array.from({ length: 40 }, (_, i) => message(`m${i}`, { key: `k${i}` })),
-    async ({ id }) => void (await pool.query("insert into applied (message_id) values ($1)", [id])),
+    async ({ id }) => void (await pool.query("select from applied where message_id = $1", [id])),
   );
   assert.deepEqual(new Set(outcomes.map(({ outcome }) => outcome)), new Set(["applied"]));
 });
