@@ -273,7 +273,7 @@ test("a message from code gets its parts from the route's format, and is refused
       handler: note,
     },
     hook: {
-      webhook: { verify: false as const },
+      webhook: { verify: false as const, keepFailed: true },
       format: formats.json({ producer: "shop", idPath: "/id" }),
       handler: note,
     },

@@ -16,7 +16,11 @@ async function afterRequest(t: TestContext, name: "api" | "hook") {
   const webhook = { principal: () => ({ tenant: "a", producer: "shop" }) };
   const routes = {
     api: { webhook, format: "idempotency-key" as const, handler },
-    hook: { webhook, format: formats.json({ producer: "shop", idPath: "/id" }), handler },
+    hook: {
+      webhook: { ...webhook, keepFailed: true },
+      format: formats.json({ producer: "shop", idPath: "/id" }),
+      handler,
+    },
   };
   const route = closing(defineConsumer({ ...options, routes })).route(name);
   const headers = { "idempotency-key": '"p"' };

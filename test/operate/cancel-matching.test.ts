@@ -86,7 +86,7 @@ test("a dry run warns of inexact matches and of other producers beyond its ten e
       ...Array.from({ length: 10 }, (_, n) => wrong(`wrong ${n}`)),
       // A redacted field must not change the warning.
       effect("name", { payload: '{"to":"Fernando","card":"NaN"}' }),
-      effect("header", { payload: "{}", headers: { "x-token": "a7NaN2" } }),
+      effect("header", { payload: "{}", headers: { "x-request": "a7NaN2" } }),
     ]),
   );
   await commit((tx) => outboxOver({ store, producer: "billing" }).send(tx, wrong("other")));
