@@ -25,10 +25,10 @@ async function run(code: string): Promise<string> {
 
 test("the README's program prints what the README says, and fails for an unknown account", async () => {
   assert.equal(await run(program), printed);
-  assert.equal(
-    await run(program.replace('account: "alice"', 'account: "bob"')),
-    "first delivery: failed, retry, balance 0\nsecond delivery: failed, retry, balance 0\n",
-  );
+  await assert.rejects(run(program.replace('account: "alice"', 'account: "bob"')), {
+    stdout: "",
+    stderr: /DeliverAgainError[^]*A statement changed no row/,
+  });
 });
 
 test("the README's service for Stripe compiles, books an event once, and lets in only what Stripe has signed", async (t) => {
