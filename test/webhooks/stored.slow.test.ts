@@ -70,7 +70,8 @@ test("later webhooks wait for one that 0.12.0 stored with keepsOrder while it ha
   const tried: string[] = [];
   const handler: RequestHandler = async (message, context) => {
     // The wait after the fifth attempt grows with the age. An hour keeps the sixth from competing with `created`.
-    if (tried.push(message.id) === 5) await pool.query("update attempt set at = at - interval '1 day'");
+    if (tried.push(message.id) === 5)
+      await detached(() => pool.query("update attempt set at = at - interval '1 day'"));
     await billing(message, context);
   };
   await inboxWith({}).work(() => undefined, { untilDrained: true }).finished;
