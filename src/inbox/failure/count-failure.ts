@@ -10,7 +10,7 @@ import {
 import { ignoring } from "../handlers/ignoring.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { isAnsweredNo } from "../stored-webhooks/webhook-rules.ts";
+import { isAnsweredNo, storesNothing } from "../stored-webhooks/webhook-rules.ts";
 import type { Failure } from "./failure.ts";
 import { storedError } from "./stored-error.ts";
 
@@ -25,13 +25,13 @@ const isAwaited = (context: LaneContext, item: Item, error: Error): boolean =>
 export const countFailure = (
   context: LaneContext,
   item: Item,
-  { code, error }: Failure,
+  { code, error, permanent }: Failure,
 ): Promise<AttemptCount> =>
   recordAttempt(context.store, context.name, {
     ...item,
     code,
     error: storedError(context.store, error),
-    isAwaited: isAwaited(context, item, error),
+    isAwaited: isAwaited(context, item, error) && !(permanent && storesNothing(item)),
   });
 
 /** Records a failed attempt that does not count, so that people see that the message waits for its sender. Never rejects. */
