@@ -144,6 +144,8 @@ const ordinaryCases: readonly Case[] = [
   ...(["pause-route", "broken-release", "broken-type", "service-down"] as const).map((event) =>
     caseWith(["github", event]),
   ),
+  // The only event with a permanent error, for the route that has no quarantine.
+  caseWith(["keep-nothing", "repair"]),
 ];
 
 const routeEvents: Case = ["pause-consumer", "pause-route", "broken-release", "broken-type", "service-down"];

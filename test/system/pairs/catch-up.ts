@@ -14,7 +14,7 @@ const callsInRounds = (keyCount * lettersPerKey) / 2;
 const lanesOf = { handler: 9, destination: 16 };
 /** How often a round looks for more calls before it accepts idle lanes. Each look asks the database, so a busy machine gets more time. */
 const looksPerRound = 50;
-/** Longer than any retry waits, and than a copy waits for its sender. */
+/** Longer than any retry waits. */
 const dueMinutes = 12;
 
 /** Writes letters for the keys in turn, of a type that the event breaks. */

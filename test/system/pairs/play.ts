@@ -29,7 +29,7 @@ export interface Played {
 }
 
 const caseLimitMs = 480_000;
-/** Longer than a copy waits for its sender. */
+/** Longer than any retry waits, and than the `maxElapsedMs` of a case. */
 const laterMinutes = 12;
 
 export async function play(job: Job): Promise<Played> {
@@ -113,6 +113,7 @@ async function course(world: World): Promise<void> {
   await sendAfter(world);
   await Promise.all([oracle.awaitAnswers(), operator.awaitBackground()]);
   await oracle.checkMarkers();
+  await oracle.checkStored();
   await oracle.checkTurnedAway();
   await oracle.checkContinues();
 
@@ -128,6 +129,8 @@ async function course(world: World): Promise<void> {
   await oracle.checkStuckIsNamed();
   for (const { name, leaves } of chosen) if (leaves) await operator.expectFinding(name, leaves);
   await noteRows(world, "before the repeats");
+  await oracle.checkStored();
+  await operator.noteQuarantined();
 
   world.isMended = true;
   journal.enter("repeats");

@@ -5,7 +5,7 @@ import { deliver, repeat } from "./world/traffic.ts";
 import type { World } from "./world/world.ts";
 
 const roundMs = 400;
-/** Longer than any retry waits, and than a copy waits for its sender. */
+/** Longer than any retry waits. */
 const dueMinutes = 12;
 
 async function sendSteadily(world: World, signal: AbortSignal): Promise<void> {

@@ -6,7 +6,7 @@ import { letterIn, tenant } from "../world/journal.ts";
 import { payloadKey } from "../world/decrypt.ts";
 import { maxDelayMs, type Feature } from "./entry.ts";
 import { handlers, type Handler } from "./handlers.ts";
-import { ways, type Way } from "./ways.ts";
+import { formatWith, ways, type Way } from "./ways.ts";
 
 export interface Driver extends Feature {
   pool(url: string, max: number): { end(): unknown };
@@ -97,6 +97,22 @@ export const features = {
       since: "0.13.0",
       ownCases: ["source,replicas"],
     },
+  },
+  producer: {
+    "named-producer": {},
+    "producer-function": {
+      // An earlier release would refuse the function as soon as this file is loaded.
+      get route() {
+        return { format: formatWith(() => "bank") };
+      },
+      needs: ["keep-failed"],
+      since: "0.13.0",
+      ownCases: ["repair,history"],
+    },
+  },
+  secrets: {
+    "usual-secrets": {},
+    "not-secret": { needs: ["stripe"], since: "0.13.0", ownCases: ["history,broken-release"] },
   },
   encryption: {
     clear: {},

@@ -58,7 +58,7 @@ export const handlers = {
       const { journal, way } = world;
       const isDue = journal.phase === "during" || (journal.phase !== "before" && !ended("refused")(world));
       const refuses = isDue && ["a", "b"].includes(run.letter.key);
-      if (refuses) run.end = way.hasSender ? "refused" : "refused for good";
+      if (refuses) run.end = way.commitsRefusal ? "refused for good" : "refused";
       return respond(run, tx, refuses ? 403 : 200);
     },
   },

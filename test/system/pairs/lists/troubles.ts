@@ -45,7 +45,6 @@ async function awaitCalls(
 /** Lets these letters fail so often, and not the traffic beside them. */
 async function failSome(world: World, length: number, error: () => Error, count: number): Promise<void> {
   world.services.faults.set("some", ({ id }) => (id.startsWith("some") ? error() : undefined));
-  // A webhook's copy waits ten minutes for its sender.
   await awaitCalls(world, sendNew(world, "some", length), count, 12);
 }
 

@@ -18,8 +18,8 @@ export interface Way extends Feature {
   readonly keeps: "copy" | "stored" | "nothing";
   /** Whether its sender repeats a delivery that has failed. */
   readonly repeats: boolean;
-  /** Whether a handler's 403 rolls its changes back. Otherwise it commits them, and is the last word. */
-  readonly hasSender?: boolean;
+  /** Whether a handler's 403 commits its changes, and is the last word. Otherwise it rolls them back. */
+  readonly commitsRefusal?: boolean;
   /** Whether later messages of a key wait even for one that fails by itself. */
   readonly parksKeys?: boolean;
   /** The producer that its format gives each message, unless it is "bank". */
@@ -29,11 +29,17 @@ export interface Way extends Feature {
 
 export const path = "/webhooks/orders";
 const secret = "whsec_a-test-secret";
+/** Each request has it in a header and in its URL. */
+export const credential = "a-senders-credential";
+/** Each request has this header, which only looks secret. Its value is the letter's id. */
+export const pageHeader = "page-token";
 const principal = ({ headers }: { headers: Headers }) => ({ tenant: headers.get("tenant") ?? tenant });
 const hmac = (text: string): string => createHmac("sha256", secret).update(text).digest("hex");
 const parts = { producer: "bank", idPath: "/letter/id", keyPath: "/letter/key" };
-const format = formats.json({ ...parts, typePath: "/type" });
-const verify = ({ headers }: { headers: Headers }): boolean => headers.get("token") === secret;
+export const formatWith = (producer: string | (() => string)) =>
+  formats.json({ ...parts, producer, typePath: "/type" });
+const format = formatWith(parts.producer);
+const verify = ({ headers }: { headers: Headers }): boolean => headers.get("token") === credential;
 const vendor = defineSender({
   name: "vendor",
   format: () => format,
@@ -45,15 +51,17 @@ const vendor = defineSender({
 /** Delivers by HTTP. `json` makes the body, and `headers` the headers for that body. */
 function posting(
   json: (delivery: Delivery) => unknown = ({ letter, type }) => ({ type, letter }),
-  headers: (body: string, delivery: Delivery) => Record<string, string> = () => ({ token: secret }),
+  headers: (body: string, delivery: Delivery) => Record<string, string> = () => ({}),
 ): Way["deliver"] {
   return async (replica, delivery) => {
     const body = JSON.stringify(json(delivery));
-    delivery.request = new Request(`http://127.0.0.1${path}`, {
+    delivery.request = new Request(`http://127.0.0.1${path}?token=${credential}`, {
       method: "POST",
       body,
       headers: {
         "content-type": "application/json",
+        token: credential,
+        [pageHeader]: delivery.letter.id,
         ...(delivery.letter.tenant && { tenant: delivery.letter.tenant }),
         ...headers(body, delivery),
       },
@@ -69,7 +77,7 @@ function posting(
   };
 }
 
-const ownVerify = (keepFailed: boolean | undefined): RouteDefinition["webhook"] => ({
+const ownVerify = (keepFailed: boolean): RouteDefinition["webhook"] => ({
   verify,
   principal,
   path,
@@ -123,7 +131,6 @@ export const ways = {
     producer: "stripe",
     keeps: "copy",
     repeats: true,
-    hasSender: true,
     route: { webhook: stripe({ secret, principal, path }) },
     deliver: posting(
       ({ letter, type }) => ({
@@ -144,7 +151,6 @@ export const ways = {
     producer: "github",
     keeps: "stored",
     repeats: false,
-    hasSender: true,
     route: { webhook: github({ secret, principal, path }) },
     deliver: posting(
       ({ letter }) => ({ repository: { id: letter.key }, letter }),
@@ -160,7 +166,6 @@ export const ways = {
     producer: "sendgrid",
     keeps: "copy",
     repeats: true,
-    hasSender: true,
     route: { webhook: sendgrid({ verify, principal, path }) },
     deliver: posting(({ letter, type }) => [
       { sg_event_id: letter.id, sg_message_id: letter.key, event: type, letter },
@@ -169,14 +174,7 @@ export const ways = {
   "own-sender": {
     keeps: "copy",
     repeats: true,
-    hasSender: true,
     route: { webhook: vendor({ secret, principal, path }) },
-    deliver: posting(),
-  },
-  verify: {
-    keeps: "nothing",
-    repeats: true,
-    route: { format, webhook: ownVerify(undefined) },
     deliver: posting(),
   },
   "keep-failed": {
@@ -194,6 +192,7 @@ export const ways = {
   "idempotency-key": {
     keeps: "nothing",
     repeats: true,
+    commitsRefusal: true,
     refusedWith: { idempotent: /ids\(\)/, versions: /ids\(\)/, "history-apply": /ignore is not for/ },
     route: { format: "idempotency-key", webhook: { path, principal: () => ({ tenant, producer: "ann" }) } },
     deliver: posting(undefined, (_, { letter }) => ({ "idempotency-key": `"${letter.id}"` })),

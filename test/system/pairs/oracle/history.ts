@@ -2,7 +2,7 @@
 import { unreachable, type Booking, type Delivery, type Letter } from "../world/journal.ts";
 import { isAnswered, takesRefunds } from "../world/traffic.ts";
 import type { World } from "../world/world.ts";
-import { inOrder } from "./order.ts";
+import { failedByItself, inOrder } from "./order.ts";
 import type { Failure } from "./promises.ts";
 
 /** A failure, and the letter or the delivery that it is about. `passers`: the letters that have passed it. */
@@ -71,9 +71,12 @@ const leftAlone: Rule = function* (world, bookings) {
 };
 
 const rolledBack: Rule = function* ({ journal }, bookings) {
-  for (const { letter, at, end } of journal.runs)
-    if (end === "ignored" && bookings.some((one) => one.by === "live" && one.at === at))
-      yield { promise: "an ignored letter leaves no work", detail: `${letter.id} is booked` };
+  for (const { letter, at, end } of journal.runs) {
+    if (!bookings.some((one) => one.by === "live" && one.at === at)) continue;
+    const detail = `${letter.id} is booked`;
+    if (end === "ignored") yield { promise: "an ignored letter leaves no work", detail };
+    if (end === "refused") yield { promise: "a refusal rolls back", detail };
+  }
 };
 
 const calledBack: Rule = function* (world, bookings) {
@@ -155,6 +158,15 @@ const answered: Rule = function* (world, bookings) {
     if (wasRefused && answer.isTaken && !isObsolete)
       yield { promise: "a refusal is not a 2xx", detail, about: delivery };
 
+    const isApplied = own.some(({ at }) => at < answeredAt) || isSuperseded(world, bookings, letter);
+    const followsRefusal = journal
+      .deliveriesOf(letter)
+      .some((one) => one.answer?.status === "403" && one.answeredAt < sentAt);
+    if (followsRefusal && answer.isTaken && !isApplied)
+      yield { promise: "a refusal is not a 2xx", detail: `${detail}, after a 403`, about: delivery };
+    if (world.has("keep-nothing") && answer.isTaken && !answer.saysApplied)
+      yield { promise: "keepFailed: false stores nothing", detail, about: delivery };
+
     // The run for a letter's last duplicate does not make up for an earlier copy.
     const dueAt =
       journal.deliveriesOf(letter).find((one) => one.phase === "settled" && one !== delivery)?.sentAt ??
@@ -177,8 +189,8 @@ const answered: Rule = function* (world, bookings) {
   }
 };
 
-/** A caller may take a 202 for a yes. So a sender that repeats gets one only after a wait, or behind a letter that has got one. */
-const notStoredEarly: Rule = function* (world) {
+/** A caller may take a 202 for a yes. So a sender that repeats gets one only after a wait, or behind a letter that has got one or holds its key. */
+const notStoredEarly: Rule = function* (world, bookings) {
   if (
     world.way.keeps !== "copy" ||
     world.has("pause-consumer", "pause-route", "broken-release", "broken-type")
@@ -190,7 +202,17 @@ const notStoredEarly: Rule = function* (world) {
   for (const about of stored) {
     const { letter, waitedSeconds = 0 } = about;
     const isFirst = stored.find((one) => one.letter.key === letter.key) === about;
-    if (isFirst && waitedSeconds < 1 && world.journal.deliveriesOf(letter)[0] === about)
+    const isBehind = world.journal.deliveries.some(
+      (one) =>
+        one.letter.key === letter.key &&
+        one.sentAt < about.sentAt &&
+        one.answer?.isTaken === false &&
+        // A repeat that has to wait holds its key, whatever its letter has failed by.
+        (!failedByItself(world, one.letter) ||
+          !world.journal.runs.some((run) => run.request === one.request)) &&
+        !liveOf(bookings, one.letter).some(({ at }) => at < about.sentAt),
+    );
+    if (isFirst && !isBehind && waitedSeconds < 1 && world.journal.deliveriesOf(letter)[0] === about)
       yield { promise: "a caller gets the handler's answer", detail: `${letter.id} got 202 at once`, about };
   }
 };

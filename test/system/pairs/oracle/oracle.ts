@@ -1,6 +1,7 @@
 // Judges a case by what a user can see. The rules that need only the journal and the bookings are in history.ts.
 import { setTimeout as sleep } from "node:timers/promises";
 import { maxDelayMs } from "../lists/entry.ts";
+import { credential } from "../lists/ways.ts";
 import { readWithKey, readWithoutKey } from "../world/decrypt.ts";
 import { markerOf, unreachable, type Letter } from "../world/journal.ts";
 import type { World } from "../world/world.ts";
@@ -85,12 +86,14 @@ export class Oracle {
       }
   }
 
-  /** The ids of the letters that were acknowledged, and are not applied, in quarantine, or parked behind a letter there. */
+  /** The ids of the letters that were acknowledged or kept, and are not applied, in quarantine, or parked behind a letter there. */
   async #stillOwed(letters: readonly Letter[]): Promise<readonly string[]> {
     const world = this.#world;
     const [bookings, quarantined] = [await world.database.bookings(), await world.operator.quarantined()];
+    const isKept = (one: Letter): boolean =>
+      world.isHttp && world.way.keeps !== "nothing" && world.journal.runsOf(one).length > 0;
     return letters
-      .filter((one) => world.journal.deliveriesOf(one).some(({ answer }) => answer?.isTaken))
+      .filter((one) => isKept(one) || world.journal.deliveriesOf(one).some(({ answer }) => answer?.isTaken))
       .filter(
         (one) =>
           !isDone(world, bookings, one) &&
@@ -108,7 +111,7 @@ export class Oracle {
     await this.eventually("letters that work are not held up", 500, () => this.#stillOwed(good));
   }
 
-  /** A partial failure is over. A service applies what it has acknowledged within `retry.maxDelayMs`, without an operator. */
+  /** A partial failure is over. A service applies what it has acknowledged or kept within `retry.maxDelayMs`, without an operator. */
   async checkContinues(): Promise<void> {
     const { journal, operator, fleet } = this.#world;
     const series = journal.letters.filter(({ trait }) => trait === "series");
@@ -154,6 +157,21 @@ export class Oracle {
       ...journal.log.filter((line) => line.includes(markerOf())),
     ];
     if (places.length > 0) this.fail("nothing is in the clear", `a marker is in: ${places[0]}`);
+  }
+
+  /** Searches for what a route must not keep of its requests. */
+  async checkStored(): Promise<void> {
+    const { journal, operator, isHttp } = this.#world;
+    if (!isHttp) return;
+    const [place] = [
+      ...(await this.tablesWith(credential)),
+      ...journal.log.filter((line) => line.includes(credential)),
+    ];
+    if (place !== undefined) this.fail("no credential is stored", `it is in: ${place}`);
+    if (!this.#world.has("keep-nothing")) return;
+    for (const { consumer, messageId } of [...(await operator.waiting()), ...(await operator.quarantined())])
+      if (consumer?.includes("#") === false)
+        this.fail("keepFailed: false stores nothing", `${messageId} is stored for ${consumer}`);
   }
 
   /** A route that keeps nothing has answered a paused or failing database's webhooks with 503. */

@@ -10,7 +10,7 @@ const causes: readonly Run["end"][] = ["broken", "broken type", "unavailable"];
 const hasEnded = ({ journal }: World, letter: Letter, how: Run["end"]): boolean =>
   journal.runsOf(letter).some(({ end }) => end === how);
 
-const failedByItself = ({ journal }: World, letter: Letter): boolean =>
+export const failedByItself = ({ journal }: World, letter: Letter): boolean =>
   journal.runsOf(letter).some(({ end }) => end !== undefined && !causes.includes(end));
 
 const failedTogether = (world: World, one: Letter, other: Letter): boolean =>
@@ -31,7 +31,7 @@ function brokenBy(world: World, letter: Letter, other: Letter, at: number): Prom
   if (way.parksKeys) return wasTaken ? "a key keeps its order" : undefined;
 
   // A webhook in quarantine has left its line.
-  if (journal.retried.has(letter.id) && world.has("max-attempts", "max-elapsed")) return undefined;
+  if (journal.quarantined.has(letter.id) && world.has("max-attempts", "max-elapsed")) return undefined;
 
   // A request whose handler has failed is stored, if only as a copy.
   const begun = deliveries.find(({ request }) =>
@@ -40,8 +40,10 @@ function brokenBy(world: World, letter: Letter, other: Letter, at: number): Prom
   const wasKept = way.keeps !== "nothing" && begun !== undefined && begun.answeredAt < sentAt;
   const wasInHand = begun !== undefined && begun.answeredAt > sentAt && world.host.replicas === 1;
   const { request } = journal.runs.find((run) => run.at === at)!;
-  const isByWorker = !journal.deliveriesOf(other).some((one) => one.request === request);
-  if (failedTogether(world, letter, other) && isByWorker) {
+  // Without a worker, no request waits for a stored webhook.
+  const mustWait =
+    world.host.worker !== "nothing" || !journal.deliveriesOf(other).some((one) => one.request === request);
+  if (failedTogether(world, letter, other) && mustWait) {
     if (wasTaken || wasKept) return "letters that fail together keep their order";
     if (wasInHand && way.keeps !== "nothing") return "a request keeps its place";
   }
@@ -49,7 +51,8 @@ function brokenBy(world: World, letter: Letter, other: Letter, at: number): Prom
   // Letters that work go on. And while other types work, the failures of a broken type count as the letters' own.
   if (letter.type !== other.type && letter.type !== "paid") return undefined;
   if (hasEnded(world, letter, "broken type")) return undefined;
-  if (wasTaken) return "a key keeps its order";
+  const holdsKey = wasKept && mustWait && causes.some((cause) => hasEnded(world, letter, cause));
+  if (wasTaken || holdsKey) return "a key keeps its order";
   return wasInHand && begun === taken ? "a request keeps its place" : undefined;
 }
 

@@ -120,8 +120,8 @@ export class Journal {
   readonly wrongMails: string[] = [];
   /** The ids of the effects that have arrived with a new lifetime. */
   readonly renewed: string[] = [];
-  /** The ids of the letters that the operator has retried from quarantine. */
-  readonly retried = new Set<string>();
+  /** The ids of the letters that were seen in quarantine. */
+  readonly quarantined = new Set<string>();
   readonly spans: { readonly event: EventName; readonly from: number; to: number }[] = [];
   /** What the service has logged. */
   readonly log: string[] = [];

@@ -77,6 +77,12 @@ export class Operator {
     return this.inEachSchema((admin) => admin.listQuarantine({ limit: 999 }));
   }
 
+  /** Call it before the operator or a sender's repeat takes letters out of quarantine. */
+  async noteQuarantined(entries?: Awaited<ReturnType<Operator["quarantined"]>>): Promise<void> {
+    for (const { messageId } of entries ?? (await this.quarantined()))
+      if (messageId) this.#world.journal.quarantined.add(messageId);
+  }
+
   async run(...words: readonly string[]): Promise<Ended> {
     const ended = await runCommand(this.#world, words);
     const command = words.slice(0, 2).filter((word) => /^[a-z]+$/.test(word));
@@ -172,7 +178,7 @@ export class Operator {
   async #retryQuarantine(schema: string, inSchema: readonly string[]): Promise<void> {
     const world = this.#world;
     const entries = await (await this.admin(schema)).listQuarantine({ limit: 999 });
-    for (const { messageId } of entries) if (messageId) world.journal.retried.add(messageId);
+    await this.noteQuarantined(entries);
     for (const name of new Set([firstRelease.name, world.release.name])) {
       const ids = entries
         .filter(({ consumer }) => (consumer ?? world.release.name).startsWith(name))

@@ -17,10 +17,12 @@ export async function callService({ isServiceDown }: World, run: Run): Promise<v
   throw new TypeError("fetch failed", { cause: Object.assign(new Error(code), { code }) });
 }
 
-/** Ends the outage, and waits for the calls that still hang. */
+/** Ends the outage, and waits for the calls that still hang. A new letter comes at once for the key whose letters have timed out. */
 export async function restoreService(world: World): Promise<void> {
   world.isServiceDown = false;
-  await sleep(timeoutMs);
+  const { journal } = world;
+  const next = journal.letters.some(({ key }) => key === "o") ? journal.writeSeries("o", ["shipped"]) : [];
+  await Promise.all([sendAll(world, next), sleep(timeoutMs)]);
 }
 
 const times = (length: number, ...types: Letter["type"][]): Letter["type"][] =>

@@ -8,10 +8,15 @@ import type { World } from "./world.ts";
 const findEntry = async ({ operator }: World) =>
   (await operator.quarantined()).find(({ messageId }) => messageId === "faulty");
 
-/** Sends the faulty letter, and prepares the command that repairs it. */
+/** Sends the faulty letter, and prepares the command that repairs it. With `keepFailed: false`, there is nothing to repair. */
 export async function sendFaulty(world: World): Promise<void> {
   const { journal, oracle, fleet, job } = world;
   await deliver(world, journal.write("faulty", "q", "faulty"));
+  if (world.has("keep-nothing")) {
+    const { status } = journal.deliveries.at(-1)!.answer!;
+    if (status !== "422") oracle.fail("an answer is true", `the faulty letter got ${status}`);
+    return;
+  }
   if (world.onlyStores) await fleet.drain();
   await oracle.eventually("nothing is lost", 400, async () =>
     (await findEntry(world)) ? [] : ["the faulty letter is not in quarantine"],
@@ -22,7 +27,7 @@ export async function sendFaulty(world: World): Promise<void> {
   const inSchema = world.has("many-schemas") ? ["--schema", world.schemas.at(-1)!] : [];
   // No format of the route can read these parts from the payload.
   const parts =
-    world.isHttp && !world.has("sendgrid")
+    world.isHttp && !world.has("sendgrid", "producer-function")
       ? []
       : [
           "--id",

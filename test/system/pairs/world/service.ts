@@ -16,6 +16,7 @@ import {
 } from "transactional-inbox";
 import { natsDestination, type DeliveryContext, type Effect } from "transactional-inbox/relay";
 import { throughPlainNats } from "../../plain-nats.ts";
+import { pageHeader } from "../lists/ways.ts";
 import { customerWebhooks } from "./customer.ts";
 import { eraseFromHandler } from "./erasures.ts";
 import { callMs } from "./gate.ts";
@@ -67,6 +68,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
   }
   const route = {
     ...Object.assign({}, ...features.map((feature) => feature.route)),
+    ...(world.has("not-secret") && { webhook: { ...world.way.route!.webhook, notSecret: [pageHeader] } }),
     ...(source && { source: () => source }),
     formerNames: release.route === firstRelease.route ? [] : [firstRelease.route],
     ...(world.has("history-apply") &&
@@ -120,6 +122,8 @@ export async function handle(
   const letter = letterIn(message);
   if (message.type !== letter.type && !world.has("idempotency-key"))
     world.oracle.fail("a handler gets the plain type", `${letter.id} has the type ${message.type}`);
+  if (world.has("not-secret") && request !== undefined && request.headers.get(pageHeader) !== letter.id)
+    world.oracle.fail("a header that is not secret is kept", `the request of ${letter.id} lacks it`);
   const isFirst = journal.runsOf(letter).length === 0;
   const run: Run = {
     letter,

@@ -56,12 +56,13 @@ export async function sendAll(world: World, letters: readonly Letter[], how = se
 export const isAnswered = ({ journal, way }: World, letter: Letter): boolean =>
   journal
     .deliveriesOf(letter)
-    .some(({ answer }) => answer?.isTaken || (answer?.status === "403" && !way.hasSender));
+    .some(({ answer }) => answer?.isTaken || (answer?.status === "403" && way.commitsRefusal));
 
 /** Repeats what has no answer yet. A sender that does not repeat is only made to if it has reached nobody. */
 export async function repeat(world: World, letters: readonly Letter[]): Promise<void> {
   const isDue = (letter: Letter): boolean =>
     !isAnswered(world, letter) &&
+    !world.journal.deliveriesOf(letter).some(({ answer }) => answer?.status === "422") &&
     (world.way.repeats || world.journal.deliveriesOf(letter).every(({ answer }) => answer === unreachable));
   for (let round = 0; round < 4 && letters.some(isDue); round++) {
     if (round > 0) await sleep(600 * round);
@@ -107,6 +108,9 @@ export async function sendDuring(world: World): Promise<void> {
     journal.write("d1", "d"),
     journal.write("large", "l", "large"),
   ]);
+  // The first refused letter of a key comes again, and one that is stored behind others.
+  const refused = journal.letters.filter(({ id }) => id === "a3" || id === "a10");
+  if (world.has("refuses") && world.isHttp) await sendAll(world, refused);
 }
 
 /** More changes, for an event that the other one has held back. */
