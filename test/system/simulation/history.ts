@@ -100,7 +100,7 @@ const needs: Partial<Record<StepKind, (setup: Setup) => boolean>> = {
   "replay-again": mayReplay,
   premature: ({ storesWebhooks, protect }) => storesWebhooks && protect !== "versions",
   "give-up": ({ webhook }) => webhook === "shopify",
-  "take-copies": ({ webhook }) => webhook === "shopify",
+  "take-copies": ({ webhook, from }) => webhook === "shopify" && from !== undefined,
   outage: (setup) => mayEnd(setup) && mayWaitOut(setup),
   "retry-after": (setup) => mayEnd(setup) && mayWaitOut(setup),
   suspend: (setup) =>
@@ -146,6 +146,10 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       sendsWebhooks: false,
       deadLetters: false,
       keylessInParallel: false,
+      keepsNothing: false,
+      readsPageToken: false,
+      producerFunction: false,
+      allowsDrops: false,
       plainNats: false,
       decodesJson: false,
     };

@@ -18,6 +18,13 @@ export const rateLimit = { max: 10, maxPerTenant: 8 };
 export const hourMs = 3_600_000;
 /** How long a webhook may wait for its handler, if the receiver stores those that wait. */
 export const storeAfterMs = 600;
+/** Each webhook has it in a header and in its URL. */
+export const credential = "a-senders-credential";
+/** A header of each webhook that only looks secret. */
+export const pageHeader = "page-token";
+/** The delivery limit of a queue with `allowsDrops`. */
+export const deliveryLimit = 10_000;
+
 export const timing = { workerLeaseMs: 2_000, stopTimeoutMs: 300 };
 
 /** How messages and effects are tried again. With a schedule, a retry is left to a later call. */

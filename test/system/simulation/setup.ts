@@ -18,8 +18,16 @@ export interface Setup {
   readonly topics: 1 | 2;
   /** Who checks the signature of a webhook. `github` also has its format, and a sender that does not repeat. `shopify` gives up on most after one or two tries. */
   readonly webhook: "unsigned" | "function" | "vendor" | "github" | "shopify";
-  /** Whether a webhook is stored if it cannot begin soon, although its sender repeats. */
+  /** Whether the route has a short `storeAfterMs`, so that a webhook is stored if it cannot begin soon. */
   readonly storesWebhooks: boolean;
+  /** Whether the route has `keepFailed: false`. Only with the webhooks `function` and `vendor`, which otherwise have `true`. */
+  readonly keepsNothing?: boolean;
+  /** Whether the handler reads a header that only looks secret, and that `notSecret` lists. Only with the webhook `vendor`. */
+  readonly readsPageToken?: boolean;
+  /** Whether the format's `producer` is a function. */
+  readonly producerFunction?: boolean;
+  /** Whether the quorum queue has a delivery limit, which no history reaches, and its source has `allowDrops`. */
+  readonly allowsDrops?: boolean;
   readonly ways: readonly Way[];
   readonly mode: "inline" | "store-first";
   readonly replicas: number;
@@ -130,12 +138,20 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
   const forgets = chance("forgets", 0.6) && times === "zoned" && protect === "ids";
   const destinations = oneOf("destinations", { http: 3, function: 2 });
   const knowsEarly = byType && outbox !== "around" && waysOfIgnoredCopies({ ways: others }).length > 0;
+  const isNewest = release === "src" && from === undefined;
+  const isOwnSender = others.includes("http") && (webhook === "function" || webhook === "vendor");
+  const keepsNothing = isNewest && isOwnSender && chance("keepsNothing", 0.4);
   return {
     broker,
     queue: broker === "rabbitmq" ? queue : "plain",
     topics: isKafka({ broker }) && chance("topics", 0.5) ? 2 : 1,
     webhook: others.includes("http") ? webhook : "unsigned",
-    storesWebhooks: chance("storesWebhooks", 0.6) && others.includes("http") && webhook !== "github",
+    storesWebhooks:
+      chance("storesWebhooks", 0.6) && others.includes("http") && webhook !== "github" && !keepsNothing,
+    keepsNothing,
+    readsPageToken: isNewest && isOwnSender && webhook === "vendor" && chance("readsPageToken", 0.6),
+    producerFunction: isNewest && chance("producerFunction", 0.3),
+    allowsDrops: isNewest && broker === "rabbitmq" && queue === "quorum" && chance("allowsDrops", 0.5),
     ways: ["orders", ...others],
     mode: oneOf("mode", { inline: 2, "store-first": 1 }),
     replicas: chance("replicas", 0.45) ? 2 : 1,
@@ -171,7 +187,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     history: chance("history", 0.8),
     // The check needs the outcomes of effects, which are deleted with their ids.
     sentHistory: chance("sentHistory", 0.6) && !forgets,
-    keylessInParallel: release === "src" && from === undefined && chance("keylessInParallel", 0.5),
+    keylessInParallel: isNewest && chance("keylessInParallel", 0.5),
     deadLetters: chance("deadLetters", 0.6) && !forgets,
     scheduled,
     newInstances: chance("newInstances", 0.6) && scheduled,

@@ -11,7 +11,9 @@ export const promises = [
   "a request with a wrong signature is refused",
   "a sender that does not repeat gets its answer",
   "a verified webhook is not left to its sender",
-  "a webhook whose sender has given up is due within a quarter of an hour",
+  "a webhook whose sender has given up is due within minutes",
+  "a route with keepFailed: false stores nothing",
+  "only what cannot be processed is declined",
   "a stored webhook does not block the event that it needs",
   "no handler begins before the time that it asked for",
   "ids are kept for their retention",
@@ -66,6 +68,7 @@ export const promises = [
   "a replay applies only the repair",
   "only what was repaired goes to the quarantine of a replay",
   "payloads stay secret",
+  "no credential of a webhook is stored",
   // Progress
   "healthy keys go on",
   "healthy destinations go on",

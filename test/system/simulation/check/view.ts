@@ -39,7 +39,9 @@ export function openMessages(view: View): Sent[] {
     .filter(({ message }) => message!.way !== "http")
     .map(({ message }) => message!.body.key);
   return [...journal.sent.values()].filter(
-    (sent) => !heldKeys.includes(sent.body.key) && (sent.acknowledgedAt === undefined || !isDone(view, sent)),
+    (sent) =>
+      !heldKeys.includes(sent.body.key) &&
+      (sent.acknowledgedAt === undefined ? sent.isDeclined !== true : !isDone(view, sent)),
   );
 }
 

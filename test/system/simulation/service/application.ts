@@ -13,7 +13,16 @@ import type {
   PayloadKeys,
   formats,
 } from "transactional-inbox";
-import { consumer, isForLater, now, producer, schemaOf, type Body, type EffectBody } from "../protocol.ts";
+import {
+  consumer,
+  isForLater,
+  now,
+  pageHeader,
+  producer,
+  schemaOf,
+  type Body,
+  type EffectBody,
+} from "../protocol.ts";
 import type { Product } from "../release.ts";
 import { isCall, keepsHistory, type Setup } from "../setup.ts";
 import { payloadKeys } from "./config.ts";
@@ -70,6 +79,7 @@ export const formatOf = ({ core }: Product, setup: Setup): ReturnType<typeof for
   core.formats.json({
     idPath: "/id",
     ...partsOf(setup),
+    ...(setup.producerFunction === true && { producer: () => producer }),
     ...(setup.tenants.length === 0 ? {} : { tenantPath: "/tenant" }),
   });
 
@@ -187,6 +197,8 @@ function begin(
   message: Message,
   context: HandlerContext,
 ): Conduct {
+  // For a stored webhook, this throws unless `notSecret` has kept the header.
+  if (setup.readsPageToken === true) (context as { request?: Request }).request?.headers.get(pageHeader);
   const conduct = meet(bodyOf(message), way);
   const { key } = bodyOf(message);
   // A replay has no joined client.

@@ -1,4 +1,5 @@
 import { connect } from "amqplib";
+import { deliveryLimit } from "../protocol.ts";
 import type { OpenBroker } from "./sources.ts";
 
 export const open: OpenBroker =
@@ -9,4 +10,5 @@ export const open: OpenBroker =
       queue,
       identity,
       ...(setup.queue === "quorum" ? {} : { queueFacts: { type: "classic" } }),
+      ...(setup.allowsDrops === true && { queueFacts: { type: "quorum", deliveryLimit }, allowDrops: true }),
     });

@@ -115,7 +115,7 @@ function listenerOf({ fetch, troubles }: Running, calls: Calls): RequestListener
   return (request, response) => {
     const answer = (status: number, body = ""): void => void response.writeHead(status).end(body);
     const fail = (error: unknown): void => answer(503, String(error));
-    if (request.url === "/http") void receive(request, response);
+    if (request.url!.startsWith("/http?")) void receive(request, response);
     else if (request.url === "/health") troubles().then((found) => answer(200, found.join(", ")), fail);
     else if (request.url === "/transaction")
       text(request)

@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
 import type { Format, Webhook } from "transactional-inbox";
-import { storeAfterMs, type Body } from "../protocol.ts";
+import { credential, pageHeader, storeAfterMs, type Body } from "../protocol.ts";
 import type { Product } from "../release.ts";
 import type { Setup } from "../setup.ts";
 import { formatOf, partsOf } from "./application.ts";
@@ -17,6 +17,8 @@ const signatureOf = (body: string | Uint8Array): string =>
 export const headersOf = (id: string | undefined, signed: string): Record<string, string> => ({
   [signatureHeader]: signatureOf(signed),
   "x-shopify-hmac-sha256": createHmac("sha256", secret).update(signed).digest("base64"),
+  "x-shop-token": credential,
+  [pageHeader]: "1",
   "x-shopify-shop-domain": "books.myshopify.com",
   ...(id === undefined ? {} : { "x-github-delivery": id, "x-shopify-webhook-id": id }),
 });
@@ -53,23 +55,29 @@ interface Reading {
 /** How the route reads, verifies and stores a request. */
 export function webhookOf(product: Product, setup: Setup): Reading {
   const reading = readingOf(product, setup);
-  const webhook = { ...reading.webhook, path: "/http", ...(setup.storesWebhooks && { storeAfterMs }) };
+  const webhook = {
+    ...reading.webhook,
+    path: "/http",
+    ...(setup.storesWebhooks && { storeAfterMs }),
+    ...(setup.readsPageToken === true && { notSecret: [pageHeader] }),
+  };
   return { ...reading, webhook };
 }
 
 function readingOf(product: Product, setup: Setup): Reading {
   const format = formatOf(product, setup);
   const tenant = setup.tenants.length === 0 ? {} : { tenantFrom: { path: "/tenant" } };
+  const keepFailed = setup.keepsNothing !== true;
   switch (setup.webhook) {
     case "unsigned":
-      return { format, webhook: { verify: () => true } };
+      return { format, webhook: { verify: () => true, keepFailed } };
     case "function":
       return {
         format: setup.times === "zoneless" ? format : listOf(product, setup),
-        webhook: { verify: isGenuine },
+        webhook: { verify: isGenuine, keepFailed },
       };
     case "vendor":
-      return { format, webhook: { verify: product.http.unlessThrows(assertGenuine) } };
+      return { format, webhook: { verify: product.http.unlessThrows(assertGenuine), keepFailed } };
     case "shopify":
     case "github":
       return { webhook: product.senders[setup.webhook]({ secret, ...partsOf(setup), ...tenant }) };

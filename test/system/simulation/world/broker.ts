@@ -2,6 +2,7 @@ import { jetstream, jetstreamManager } from "@nats-io/jetstream";
 import { connect as connectNats } from "@nats-io/transport-node";
 import { connect as connectAmqp } from "amqplib";
 import type { Broker as Server } from "../../../support/services/broker.ts";
+import { deliveryLimit } from "../protocol.ts";
 import type { Setup } from "../setup.ts";
 
 /** A broker as the producer and the operator use it. */
@@ -45,11 +46,14 @@ export async function rabbitmqBroker(url: string): Promise<Broker> {
   const channel = await connection.createConfirmChannel();
   return {
     url,
-    async create(name, { queue }) {
+    async create(name, { queue, allowsDrops }) {
       const type = queue === "quorum" ? "quorum" : "classic";
       await channel.assertQueue(name, {
         autoDelete: queue === "auto-delete",
-        arguments: { "x-queue-type": type },
+        arguments: {
+          "x-queue-type": type,
+          ...(allowsDrops === true && { "x-delivery-limit": deliveryLimit }),
+        },
       });
     },
     publish(queue, text) {

@@ -11,7 +11,11 @@ import { transmitAll, triesOf } from "./senders.ts";
 import { goodTraffic, waitingIds, waitingRows } from "./settle.ts";
 import type { World } from "./world.ts";
 
-const quarterHourMs = 900_000;
+/** Whether 0.12.0 or an earlier release runs in this history. Their copies wait ten minutes for the sender. */
+const hasLateCopies = ({ setup, plan }: World): boolean => setup.from !== undefined || plan.release !== "src";
+
+/** The longest wait of a copy, in milliseconds. In the working tree, that is the wait for a broken handler. */
+const longestWaitMs = (world: World): number => (hasLateCopies(world) ? 900_000 : 240_000);
 
 /** No history waits for so long. */
 const farMs = 60_000;
@@ -37,8 +41,8 @@ export async function checkGivenUp(world: World): Promise<void> {
     const { dueAt } = rows.find((row) => row.messageId === id && row.code !== "webhook-failing") ?? {};
     if (dueAt !== undefined)
       journal.expect(
-        "a webhook whose sender has given up is due within a quarter of an hour",
-        dueAt.getTime() <= clock.now() + quarterHourMs,
+        "a webhook whose sender has given up is due within minutes",
+        dueAt.getTime() <= clock.now() + longestWaitMs(world),
         `it is due at ${dueAt.toISOString()}`,
         id,
       );
@@ -49,10 +53,10 @@ export async function checkGivenUp(world: World): Promise<void> {
   }
 }
 
-/** Retries the copies whose senders will not come again, as an operator does who cannot wait. With `only`, it leaves the others. */
+/** Retries the late copies whose senders will not come again, as an operator does who cannot wait. With `only`, it leaves the others. */
 export async function retryCopies(world: World, only?: readonly Sent[]): Promise<void> {
   const { journal, clock, database, setup } = world;
-  if (setup.webhook !== "shopify") return;
+  if (setup.webhook !== "shopify" || !hasLateCopies(world)) return;
   for (const schema of database.schemas) {
     const admin = world.admin(schema);
     const rows = await admin.listWaiting({ consumer, state: "scheduled", limit: 1_000 });

@@ -21,6 +21,8 @@ export interface Sent {
   refusals?: readonly Refusal[];
   /** Whether its sender has given up for good, after a route has verified it. */
   isLeftToUs?: boolean;
+  /** Whether a route with `keepFailed: false` has responded that it will never apply it. */
+  isDeclined?: boolean;
   /** The id that an operator gave to a conflict. */
   repairedAs?: string;
   /** The schema in which the operator did that. */

@@ -174,7 +174,7 @@ function newBody({ setup, journal, clock }: World, random: Random, burst: Burst)
   };
 }
 
-function naturesOf({ rough, queue }: Setup, { faults, way }: Burst): Record<Nature, number> {
+function naturesOf({ rough, queue, keepsNothing }: Setup, { faults, way }: Burst): Record<Nature, number> {
   const [usual, rare] = [Number(faults), Number(faults && rough)];
   return {
     sound: 260 - 70 * rare,
@@ -185,7 +185,8 @@ function naturesOf({ rough, queue }: Setup, { faults, way }: Burst): Record<Natu
     fragile: 25 * rare,
     hesitant: 15 * rare,
     careless: 15 * rare,
-    stubborn: 7 * rare,
+    // Without a quarantine, its sender would repeat it for ever.
+    stubborn: way === "http" && keepsNothing === true ? 0 : 7 * rare,
     premature: 0,
   };
 }

@@ -1,7 +1,7 @@
 // How payloads get to the service.
 import { setTimeout as sleep } from "node:timers/promises";
-import { copyInHand, isLeftToSender, unanswered } from "../check/excuses.ts";
-import { now } from "../protocol.ts";
+import { copyInHand, forgotten, isLeftToSender, unanswered } from "../check/excuses.ts";
+import { credential, now } from "../protocol.ts";
 import { headersOf } from "../service/webhook.ts";
 import { isSuccess, post, type Answer, type Member } from "./fleet.ts";
 import type { Sent } from "./journal.ts";
@@ -42,7 +42,12 @@ export async function forge(world: World, message: Sent): Promise<void> {
 }
 
 const request = (member: Member, { way, text, role, body }: Sent, signed = text): Promise<Answer> =>
-  post(member, `/${way}`, text, headersOf(role === "nameless" ? undefined : body.id, signed));
+  post(
+    member,
+    way === "http" ? `/http?token=${credential}` : `/${way}`,
+    text,
+    headersOf(role === "nameless" ? undefined : body.id, signed),
+  );
 
 /** How often a sender tries. Shopify gives up on two of three webhooks, after one or two tries. */
 export function triesOf({ setup }: World, { way, role, body }: Sent): number {
@@ -66,6 +71,7 @@ async function callUntilTaken(world: World, message: Sent, turn: number): Promis
       const answer = await (tries === Infinity
         ? request(member, message)
         : tryCounted(world, member, message, at));
+      if (message.way === "http" && setup.keepsNothing === true && isDeclined(world, message, answer)) return;
       if (isSuccess(answer)) return journal.acknowledged(message.text, now(), at);
       if (answer.status === "timeout" || answer.status === 0 || answer.status >= 500)
         message.wasTurnedAway = true;
@@ -75,6 +81,16 @@ async function callUntilTaken(world: World, message: Sent, turn: number): Promis
     // During a lasting fault, a few more calls show all that hundreds would.
     for (let naps = 0; waitMs >= 400 && naps < 20 && (world.broken || world.paused); naps++) await sleep(250);
   }
+}
+
+/** Judges the answer of a route with `keepFailed: false`, and says whether it is a final no. */
+function isDeclined({ journal }: World, message: Sent, { status }: Answer): boolean {
+  const { role, body } = message;
+  journal.expect("a route with keepFailed: false stores nothing", status !== 202, "it got 202", body.id);
+  if (status !== 400 && status !== 422) return false;
+  const hasReason = role !== "original" || body.nature === "poison" || forgotten(journal, message).length > 0;
+  journal.expect("only what cannot be processed is declined", hasReason, `it got ${status}`, body.id);
+  return (message.isDeclined = true);
 }
 
 /** Makes a request of a sender that gives up, and notes if it is refused. */

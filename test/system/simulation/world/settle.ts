@@ -4,7 +4,7 @@ import { isOurClock } from "../check/excuses.ts";
 import { missingEffect, missingMessage } from "../check/liveness.ts";
 import { falseAlarm, unreported, type Reports } from "../check/reports.ts";
 import { openMessages, viewOf, type View } from "../check/view.ts";
-import { cardNumber, consumer, destinationNames, now } from "../protocol.ts";
+import { cardNumber, consumer, credential, destinationNames, now } from "../protocol.ts";
 import { post } from "./fleet.ts";
 import { checkGivenUp, retryCopies } from "./giving-up.ts";
 import { keptRows } from "./kept-rows.ts";
@@ -48,9 +48,29 @@ export async function settle(world: World): Promise<void> {
     const { findings, stuck } = await reportsOf(world, stuckAfterMs, view.paused || view.entries.length > 0);
     return unreported(view, { findings, stuck: stuck.filter(isNotAtBroker) });
   });
+  await checkWebhookRows(world);
   if (!world.setup.encrypted) return;
   const tables = await world.database.tablesWith(cardNumber);
   world.journal.expect("payloads stay secret", tables.length === 0, `${tables.join(", ")} can be read`);
+}
+
+/** Searches for what a route must not keep of its requests. */
+async function checkWebhookRows(world: World): Promise<void> {
+  const { setup, journal, database, plan } = world;
+  if (!setup.ways.includes("http") || setup.from !== undefined || plan.release !== "src") return;
+  const tables = await database.tablesWith(credential);
+  journal.expect(
+    "no credential of a webhook is stored",
+    tables.length === 0,
+    `it is in ${tables.join(", ")}`,
+  );
+  if (setup.keepsNothing !== true) return;
+  const stored = [
+    ...[...(await waitingIds(world))].map((id) => journal.original(id)),
+    ...(await viewOf(world, false)).entries.map(({ message }) => message),
+  ].find((one) => one?.way === "http");
+  const promise = "a route with keepFailed: false stores nothing";
+  journal.expect(promise, stored === undefined, "it waits, or is in quarantine", stored?.body.id);
 }
 
 /** Finds anything that still waits, and anything that the product reports. */
