@@ -1,7 +1,7 @@
 // All that the oracle lets pass. Each exception quotes the sentence that allows it, and a test finds that sentence in the guide.
 import type { Finding } from "transactional-inbox";
 import type { EventName } from "../lists/events.ts";
-import { markerOf, unreachable, type Delivery, type Letter } from "../world/journal.ts";
+import { markerOf, type Delivery, type Letter } from "../world/journal.ts";
 import type { World } from "../world/world.ts";
 import type { PromiseName } from "./promises.ts";
 
@@ -100,12 +100,6 @@ export const exceptions: readonly Exception[] = [
       world.has("erasure", "erasure-by-handler") && letter.marker === markerOf("jane"),
   },
   {
-    promises: ["a refusal is not a 2xx"],
-    guide: "src/webhooks/http-options.ts",
-    sentence: "a webhook that the handler rejects is stored and gets 202",
-    applies: (world, { deliveries: [one] }) => world.has("github") && one!.answer?.status === "202",
-  },
-  {
     promises: ["each copy runs an idempotent handler"],
     guide: "src/inbox/protection.ts",
     sentence: "`accept` stores each id once",
@@ -132,17 +126,6 @@ export const exceptions: readonly Exception[] = [
       deliveries.some(
         ({ answer, phase }) => answer?.saysApplied === false && ["during", "after"].includes(phase),
       ),
-  },
-  {
-    promises: ["an answer is true", "a refusal is not a 2xx"],
-    guide: "src/webhooks/http-options.ts",
-    sentence: "the redelivery of a stored webhook gets 202 even if no worker runs",
-    // An earlier delivery has stored it, and has got the error.
-    applies: ({ way, journal, host }, { letter, deliveries }) => {
-      const first = journal.deliveriesOf(letter).find(({ answer }) => answer !== unreachable);
-      const hasRepeat = deliveries.some((one) => one !== first && one.answer?.status === "202");
-      return way.keeps === "stored" && host.worker !== "service" && !first?.answer?.isTaken && hasRepeat;
-    },
   },
   {
     promises: ["a working handler is not cut off"],
@@ -176,7 +159,7 @@ export const exceptions: readonly Exception[] = [
   {
     promises: ofOrder,
     guide: limits,
-    sentence: "on a serverless platform, a failed webhook that `runDue` has not tried yet",
+    sentence: "on a serverless platform, a webhook that took over a second to fail in `runDue`",
     applies: (world, { letter }) =>
       world.isHttp && world.has("schedule") && !world.has("versions") && letter.type === "shipped",
   },
