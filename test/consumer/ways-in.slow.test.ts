@@ -56,7 +56,7 @@ const deeds: Record<string, [isCommitted: boolean, act: (entry: string, context:
     afterWriting(({ outbox }, id) => void outbox.send({ destination: "mail", id, json: {} })),
   ],
   "answers 200": [true, answers(200)],
-  "answers 400": [true, answers(400)],
+  "answers 400": [false, answers(400)],
   "answers 503": [false, answers(503)],
   "returns retryIn": [false, afterWriting(() => retryIn(1))],
   "returns quarantine": [false, afterWriting(() => quarantine("It is wrong."))],

@@ -270,19 +270,20 @@ test("with a sender, a handler's 400 rolls back, and its 2xx becomes the status 
     },
   });
   const send = () => status(signed(cases.paddle, cases.paddle.request([1], "")));
-  assert.deepEqual([await send(), await bookings()], [500, []]);
+  assert.deepEqual([await send(), await bookings()], [400, []]);
   assert.deepEqual([await send(), await send(), await bookings()], [200, 200, [cases.paddle.first]]);
 });
 
-test("without a sender, a 400 commits and warns, and with the sender its repeat is acknowledged", async (t) => {
+test("the repeat of a webhook whose 400 an earlier release has committed is acknowledged", async (t) => {
   const { secret } = cases.stripe;
-  const handler = () => new Response("No.", { status: 400 });
-  const before = { webhook: { verify: { scheme: "stripe", secret } }, format: "stripe", handler } as const;
-  const { status, open, logged } = await routeWith(t, before);
+  const { status, pool, logged } = await routeWith(t, {
+    webhook: senders.stripe({ secret }),
+    handler: () => new Response("No."),
+  });
   const request = () => signed(cases.stripe, cases.stripe.request([1], ""));
-  assert.deepEqual([await status(request()), await status(request())], [400, 400]);
-  assert.match(logged.join("\n"), /answered a webhook with the status 400/);
-  assert.equal((await open({ webhook: senders.stripe({ secret }), handler })(request())).status, 204);
+  assert.equal(await status(request()), 200);
+  await pool.query("update inbox.response set status = 400");
+  assert.equal(await status(request()), 204);
   assert.match(logged.join("\n"), /had answered 400 before the route had a sender/);
 });
 

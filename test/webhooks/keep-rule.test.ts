@@ -34,6 +34,13 @@ const rows: Row[] = [
   ["a sender that repeats", own, ["stored, error"]],
   ["a sender that repeats", ["outside", "hindered"], [holdsWithError]],
   ["keepFailed", own, ["stored, accepted", "stored, error", "stored, error"]],
+  [
+    "keepFailed",
+    ["own"],
+    ["stored, accepted", "stored, accepted", "stored, error"],
+    { hasFailedBefore: true },
+  ],
+  ["a sender that repeats", ["own"], ["stored, error"], { hasFailedBefore: true }],
   ["keepFailed", ["outside", "hindered"], [holds, holdsWithError, holdsWithError]],
   ["keepFailed: false", ["late"], ["nothing, none yet"]],
   ["keepFailed: false", [...all, "unreadable"], ["nothing, error"]],

@@ -4,6 +4,7 @@ import type { HttpReceiver, RequestHandler } from "../../src/http.ts";
 import {
   createAdmin,
   defineConsumer,
+  detached,
   formats,
   PermanentError,
   postgres,

@@ -34,11 +34,9 @@ export function waitingFor(
   const cause = causeOf({ code: own, counts: attempts !== undefined });
   const state = kept.holdsKey ? "blocking" : "failing";
   const { code, deferrals } = columnsOf(state, { code: own, counts: cause === "own", deferrals: 0 });
-  const wait = kept.isRepeated
-    ? { delayMs: cause === "broken" ? brokenWaitMs(Math.random) : retryAfterMs, attempts }
-    : { delayMs: 0, attempts: isCopy ? attempts : undefined };
+  const delayMs = !kept.isRepeated ? 0 : cause === "broken" ? brokenWaitMs(Math.random) : retryAfterMs;
   return {
     isCopy,
-    failure: { code, error: errorToStore(error), errorPlace: placeOf(error), deferrals, ...wait },
+    failure: { code, error: errorToStore(error), errorPlace: placeOf(error), deferrals, delayMs, attempts },
   };
 }
