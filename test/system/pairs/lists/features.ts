@@ -6,7 +6,7 @@ import { letterIn, tenant } from "../world/journal.ts";
 import { payloadKey } from "../world/decrypt.ts";
 import { maxDelayMs, type Feature } from "./entry.ts";
 import { handlers, type Handler } from "./handlers.ts";
-import { formatWith, ways, type Way } from "./ways.ts";
+import { apart, formatWith, ways, type Way } from "./ways.ts";
 
 export interface Driver extends Feature {
   pool(url: string, max: number): { end(): unknown };
@@ -94,6 +94,7 @@ export const features = {
     "keyless-parallel": {
       route: { keyless: "parallel" },
       needs: ["source"],
+      excludes: ways.source.excludes,
       since: "0.13.0",
       ownCases: ["source,replicas"],
     },
@@ -106,13 +107,19 @@ export const features = {
         return { format: formatWith(() => "bank") };
       },
       needs: ["keep-failed"],
+      excludes: apart("it needs another way in", "type-from-topic", "keyless-parallel", "not-secret"),
       since: "0.13.0",
       ownCases: ["repair,history"],
     },
   },
   secrets: {
     "usual-secrets": {},
-    "not-secret": { needs: ["stripe"], since: "0.13.0", ownCases: ["history,broken-release"] },
+    "not-secret": {
+      needs: ["stripe"],
+      excludes: apart("it needs another way in", "type-from-topic", "keyless-parallel"),
+      since: "0.13.0",
+      ownCases: ["history,broken-release"],
+    },
   },
   encryption: {
     clear: {},

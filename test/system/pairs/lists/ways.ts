@@ -123,7 +123,7 @@ export const processing =
   async (replica, delivery) =>
     answerOf(await replica.route.process({ ...messageOf(delivery), producer }).catch(resultOf));
 
-const apart = (reason: string, ...names: readonly string[]): Record<string, string> =>
+export const apart = (reason: string, ...names: readonly string[]): Record<string, string> =>
   Object.fromEntries(names.map((name) => [name, reason]));
 
 export const ways = {
