@@ -10,7 +10,7 @@ const accounting = defineConsumer({
   pool: (url) => new pg.Pool({ connectionString: url, max: 2 }),
   routes: {
     payments: {
-      format: formats.sqs({ idPath: "/paymentId", producer: "payments" }),
+      format: formats.sqs({ idPath: "/paymentId", producer: "payments", keyPath: "/account" }),
       validate: z.object({ account: z.string(), amount: z.int() }),
       handler: ({ data }) =>
         sql`update account set balance = balance + ${data.amount} where id = ${data.account}`.expecting(1),

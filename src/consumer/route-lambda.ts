@@ -18,12 +18,12 @@ export function routeLambda(route: Route, options: SqsLambdaOptions = {}): SqsLa
   const consumer = (route as Route & { readonly [defining]: ConsumerDefinition })[defining];
   checkProducer(consumer, route.name, consumer.routes[route.name]!.format);
   return async (event, context) => {
-    const { engine, format, definition } = await openRouteOf(route);
+    const { engine, format, definition, lacksKey } = await openRouteOf(route);
     if (format === undefined)
       throw invalidOption(
         `routes.${route.name}: sqsLambda needs a format, such as formats.sqs({ idPath: "/eventId", producer: "shop" }).`,
       );
-    const own = { ...options, identity: format, tenant: definition.tenant, answerBeforeMs };
+    const own = { ...options, identity: format, tenant: definition.tenant, answerBeforeMs, lacksKey };
     return createSqsLambda(engine, own)(event, context);
   };
 }

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { sqsLambda, type SqsEvent } from "../../../src/sqs.ts";
-import { defineConsumer, formats, quarantine } from "../../../src/index.ts";
+import { defineConsumer, formats, quarantine, type Message } from "../../../src/index.ts";
 import { books, shop } from "../../consumer/support.ts";
 import { until } from "../../support/wait.ts";
 
@@ -145,3 +146,24 @@ test("during a pause, messages are stored, and are applied in order afterwards",
   const group = async () => (await runDue(), (await bookings()).filter((entry) => entry.includes(": g")));
   assert.deepEqual(await until(group, ({ length }) => length === 3), ["paid: g1", "paid: g2", "paid: g3"]);
 });
+
+for (const [keyless, most] of [
+  [undefined, 1],
+  ["parallel", 2],
+] as const)
+  test(`a route without a key, and with keyless ${keyless}, runs ${most} of an event's messages at a time`, async (t) => {
+    const { options, closing } = await shop(t);
+    const [running, seen] = [new Set<string>(), new Set<number>()];
+    const handler = async ({ id }: Message) => {
+      seen.add(running.add(id).size);
+      if (keyless) await until(() => seen.has(2));
+      else await setImmediate();
+      running.delete(id);
+    };
+    const format = formats.sqs({ idPath: "/id", producer: "shop" });
+    const consumer = closing(
+      defineConsumer({ ...options, routes: { payments: { format, keyless, handler } } }),
+    );
+    await sqsLambda(consumer.route("payments"))(event("a", "b"));
+    assert.equal(Math.max(...seen), most);
+  });
