@@ -17,15 +17,16 @@ export type SqlValue<Value> = Value &
 /** PostgreSQL's arrays have up to six dimensions, and a JavaScript array may contain itself. */
 const holdsUndefined = (value: unknown, depth = 0): boolean =>
   value === undefined ||
+  Number.isNaN(value) ||
   (Array.isArray(value) && depth < 6 && value.findIndex((item) => holdsUndefined(item, depth + 1)) >= 0);
 
-/** Throws `invalid-handler` if a value is `undefined`, or an array with it. The driver would send `NULL`. The error says where `called` was called. */
+/** Throws `invalid-handler` if a value is `undefined` or `NaN`, or an array with one. A missing field would wipe a balance. The error says where `called` was called. */
 export function refuseUndefined(values: readonly unknown[], called: (...args: never[]) => unknown): void {
   const at = values.findIndex((value) => holdsUndefined(value));
   if (at < 0) return;
   throw new InboxError(
     "invalid-handler",
-    `Value ${at + 1} of the statement at ${callPlace(called)()} ${values[at] === undefined ? "is" : "contains"} undefined. ` +
+    `Value ${at + 1} of the statement at ${callPlace(called)()} ${Array.isArray(values[at]) ? "contains undefined or NaN" : `is ${String(values[at])}`}. ` +
       "Check the name of the field. If it is optional and you mean NULL, write value ?? null.",
   );
 }

@@ -30,6 +30,7 @@ test("refuses undefined in arrays, in fragments, beside fragments, and in statem
   for (const build of [
     () => sql`select ${1}, ${[1, missing]}`,
     () => sql`select ${[[missing]]}`,
+    () => sql`select ${Number(missing) / 100}`,
     () => sql`select ${new Array<number>(2)}`,
     () => sql`select ${sql`${missing}`}`,
     () => sql`select ${sql`1`}, ${missing}`,
