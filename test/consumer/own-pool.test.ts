@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { sql as drizzleSql } from "drizzle-orm";
+import { drizzle as drizzleOnPg } from "drizzle-orm/node-postgres";
 import { drizzle } from "drizzle-orm/postgres-js";
 import pg from "pg";
 import postgresJs from "postgres";
@@ -85,6 +86,7 @@ for (const kind of ["fixed", "made"] as const)
     const { refused, allowed } = await common(t, own, (text) => pool.query(text));
     await judge(own, kind === "fixed" ? pool : () => pool, {
       refused: {
+        "Drizzle on the pool": async () => void (await drizzleOnPg(pool).execute(drizzleSql.raw(write))),
         ...refused,
         client: () => inTransaction(pool, (client) => client.query({ text: write })),
         callback: () => new Promise((resolve) => pool.query(write, resolve)),

@@ -1,5 +1,6 @@
 import { ignore } from "../../errors.ts";
 import { textOf } from "../../orm/orm-kind.ts";
+import { stackTrace } from "../../util/call-place.ts";
 import { replaced, unwatched } from "../../util/unwatched.ts";
 import { judgePoolUse, openWatch, withoutWatch } from "../built-work.ts";
 
@@ -35,7 +36,7 @@ const watchQueries = (owner: object, where: Pick<PoolUse, "pool" | "isOnClient">
     "query",
     (method) =>
       function (...args) {
-        const error = judgePoolUse({ ...where, text: textOf(args[0]), trace: () => new Error() });
+        const error = judgePoolUse({ ...where, text: textOf(args[0]), trace: stackTrace });
         if (error === undefined) return method.apply(this, args);
         const callback = args.at(-1);
         if (typeof callback === "function") return process.nextTick(callback, error);
@@ -122,7 +123,7 @@ function watchPostgresJs(sql: object, pool: object): void {
 const tracing = (unsafe: Method): Method =>
   function (...args) {
     const query = unsafe.apply(this, args) as LazyQuery;
-    if (openWatch() !== undefined) traces.set(query, new Error());
+    if (openWatch() !== undefined) traces.set(query, stackTrace());
     return query;
   };
 
