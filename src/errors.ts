@@ -70,6 +70,8 @@ const final = {
     "The database role lacks privileges on the inbox's tables. The message says what to grant. See docs/deploying.md.",
   "handler-rejected":
     "The handler threw PermanentError or returned quarantine(…). The message is in quarantine.",
+  "not-stored":
+    "The handler of a stored webhook read a credential, or another part of the request that is not stored. It is in quarantine. A redelivery runs the handler again.",
   "attempts-exhausted":
     "The message failed as often, or for as long, as its retry options allow, or someone has given up on it. It is in quarantine.",
   "log-changed":

@@ -10,7 +10,9 @@ export const credentialHeaders: readonly string[] = [
 
 /** Whether the name of a header or a query parameter is that of a credential. `key` alone is not, because it also names ids and types. */
 export const looksSecret = (name: string): boolean =>
-  /token|secret|passw(or)?d|api[-_]?key|jwt|authorization$|^(set-)?cookie$/i.test(name);
+  /token|secret|passw(or)?d|credential|jwt|(api|access|auth|functions|subscription)[-_]?key|(auth|authentication|authorization|cookie|bypass|verif-hash)$/i.test(
+    name,
+  );
 
 const isCredential = (name: string): boolean => credentialHeaders.includes(name.toLowerCase());
 

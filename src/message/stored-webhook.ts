@@ -35,7 +35,8 @@ export interface StoredRequest {
 
 /** The request that has brought a webhook. */
 export interface WebhookRequest {
-  readonly request: Pick<Request, "method" | "url" | "headers">;
+  readonly request: Pick<Request, "method" | "url">;
+  readonly headers: readonly (readonly [string, string])[];
   /** The stored name of its receiver. */
   readonly source: string;
   readonly secrets: RequestSecrets | undefined;
@@ -56,12 +57,12 @@ export interface RequestSecrets {
 /** The headers to store with a webhook. It gets one more, whichever way it comes to be stored. */
 export function headersToStore(
   message: Message,
-  { request, source, secrets }: WebhookRequest,
+  { request, headers: sent, source, secrets }: WebhookRequest,
   isCopy: boolean | undefined,
 ): Message["headers"] {
   const { headers } = message;
   const sentInOrder = notesOf(message)?.sentInOrder;
-  const dropped = [...request.headers].flatMap(([name, value]) =>
+  const dropped = sent.flatMap(([name, value]) =>
     headers[name] === value || name === requestHeader ? [] : [name],
   );
   const more = JSON.stringify({

@@ -62,7 +62,7 @@ test("a pause names the routes that store nothing, and what they turn away is se
   const { consumer, inbox, admin, send, counted, finding, logged } = await hooks(t);
   await consumer.start(quietly);
   await until(async () => (await admin.routes()).length === 4);
-  const advice = /Requests to api, bank are turned away.*sender must repeat.*keepFailed/;
+  const advice = /Requests to api, bank are turned away.*keepFailed.*must repeat/;
   assert.doesNotMatch((await inbox("pause --route kept --dry-run")).stderr, /turned away/);
   assert.match((await inbox("pause shop --by ann --why wrong")).stderr, advice);
   await until(() => logged.some((line) => line.includes("is paused")));
@@ -72,7 +72,7 @@ test("a pause names the routes that store nothing, and what they turn away is se
 
   await admin.resume("shop", { by: "ann", why: "mended" });
   const { problem, why, fix } = (await finding())!;
-  assert.match(`${problem} ${why} ${fix}`, /route bank.*2 in 24 hours, paused.*must repeat.*keepFailed/);
+  assert.match(`${problem} ${why} ${fix}`, /route bank.*2 in 24 hours, paused.*must repeat/);
   const status = await inbox("status");
   assert.deepEqual([status.code, status.stderr.includes(problem)], [3, true]);
   await until(() => logged.some((line) => line.includes("is resumed")));

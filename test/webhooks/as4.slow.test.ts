@@ -70,6 +70,12 @@ test("a message that failed gets no receipt; the resend that is applied gets one
   assert.match(applied.body.toString(), /<eb:Receipt>/);
 });
 
+test("a message that its handler refuses never gets a receipt, and is not stored", async (t) => {
+  const { send, quarantined } = await as4(t, { handler: () => new Response(null, { status: 403 }) });
+  for (let n = 0; n < 7; n++) assert.equal((await send({ headers: soap, body: userMessage })).status, 403);
+  assert.deepEqual(await quarantined(), []);
+});
+
 test("a message that went to quarantine has arrived: one receipt, for every copy", async (t) => {
   const { send, quarantined } = await as4(t, { handler: () => quarantine("unknown agreement") });
   const [first, second] = [await send({ body: userMessage }), await send({ body: userMessage })];

@@ -90,6 +90,30 @@ for (const [name, route] of Object.entries(keeping)) {
   });
 }
 
+test("a webhook that only the worker has refused gets that status from quarantine", async (t) => {
+  const { replica, state, admin, pause } = await vendorShop(t, { retry: { maxAttempts: 1 } });
+  await pause();
+  assert.equal(await replica().status(1), 202);
+  await admin.resume("shop", by);
+  state.trouble = () => new Response(null, { status: 403 });
+  await replica().runDue();
+  assert.deepEqual([await admin.countQuarantine(), await replica().status(1)], [1, 403]);
+});
+
+test("a thrown refusal reaches the client of an Idempotency-Key each time, and is not stored", async (t) => {
+  const route = { webhook: { principal: () => ({ producer: "ann" }) }, format: "idempotency-key" } as const;
+  const { replica, state, admin } = await vendorShop(t, route);
+  // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- Some frameworks throw responses.
+  state.trouble = () => Promise.reject(new Response(null, { status: 402 }));
+  const { fetch } = replica().consumer.route("a" as never);
+  const request = { method: "POST", body: "{}", headers: { "idempotency-key": '"k"' } };
+  const statuses = await times(
+    7,
+    async () => (await fetch(new Request("http://localhost/", request))).status,
+  );
+  assert.deepEqual([new Set(statuses), await admin.countQuarantine()], [new Set([402]), 0]);
+});
+
 test("a service's response that a handler throws is a failure, and does not reach the sender", async (t) => {
   const { replica, state } = await vendorShop(t);
   const ofService = Object.defineProperty(new Response(null, { status: 410 }), "url", {

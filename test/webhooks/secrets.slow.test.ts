@@ -16,6 +16,8 @@ const withTokens = (body: unknown, headers = {}) =>
       "X-Gitlab-Token": token,
       "x-hook-secret": token,
       "x-password": token,
+      "x-auth": token,
+      "x-functions-key": token,
       "x-own": token,
       authorization: token,
       "x-original-uri": `/in?token=${token}`,
@@ -101,6 +103,8 @@ test("a request with an Idempotency-Key stores no token, and another token is an
 const readers: Record<string, (message: Message, request: Request) => unknown> = {
   "a header of the request": (_, request) => request.headers.get("X-Gitlab-Token"),
   "a header of the message": ({ headers }) => headers["x-gitlab-token"],
+  "a copy of the headers": (_, request) => Object.fromEntries(request.headers)["x-gitlab-token"],
+  "new Headers": (_, request) => new Headers(request.headers).get("x-gitlab-token"),
   "the URL": (_, request) => new URL(request.url).searchParams.get("api_key"),
 };
 
@@ -138,6 +142,23 @@ test("a repeat applies a webhook whose handler needs its token, although a worke
     [calls, await admin.countQuarantine(), await status({ id: "1" }), await bookings()],
     [2, 0, 204, [token]],
   );
+});
+
+test("a webhook that got 202 and lacks its token goes to quarantine, and a redelivery applies it", async (t) => {
+  const handler = ({ headers }: Message) =>
+    sql`insert into booking (entry) values (${headers["x-gitlab-token"]!})`;
+  const { status, pause, replica, bookings, admin } = await hook(t, { handler });
+  await pause();
+  assert.equal(await status({ id: "1" }), 202);
+  await admin.resume("shop", by);
+  const other = replica();
+  await other.runDue();
+  assert.deepEqual(
+    (await admin.listQuarantine({})).map(({ code }) => code),
+    ["not-stored"],
+  );
+  const again = await other.consumer.route("a" as never).fetch(withTokens({ id: "1" }));
+  assert.deepEqual([again.status, await bookings(), await admin.countQuarantine()], [204, [token], 0]);
 });
 
 test("a stored webhook keeps the names in notSecret, and the header that its format reads", async (t) => {

@@ -5,11 +5,13 @@ import { addNotes } from "../../message/create-message.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { listened, publish } from "../../observe/events.ts";
 import { reasonOf } from "../../observe/reason.ts";
+import { noteRefusal } from "../../store/queue/webhook-copies.ts";
 import { freeIdOf } from "../claim/claiming.ts";
 import type { Doubtful } from "../claim/known.ts";
 import { peekAtClaims } from "../claim/peek.ts";
 import { takeSecondId } from "../claim/second-id.ts";
 import { countFailure, noteUncounted } from "../failure/count-failure.ts";
+import { isRefusal } from "../failure/failure.ts";
 import { giveBackEndings, knownEndings } from "../failure/give-back.ts";
 import { putOff } from "../failure/put-off.ts";
 import { quarantineItem, quarantineWhole } from "../failure/quarantine-item.ts";
@@ -45,7 +47,11 @@ export async function record(context: LaneContext, verdict: Verdict): Promise<Re
     case "hold":
       return waitInLane(context, item, verdict);
     case "quarantine":
-      return storesNothing(item) ? turnAway(item, verdict) : quarantineItem(context, verdict);
+      if (storesNothing(item, verdict.error)) return turnAway(item, verdict);
+      // Before the entry exists, so that no repeat finds it without the status.
+      if (isRefusal(verdict.error))
+        await noteRefusal(context.store, [item.digest], verdict.error.response.status);
+      return quarantineItem(context, verdict);
     case "quarantine-whole":
       if (storesNothing(item))
         return turnAway(item, { code: "payload-conflict", error: verdict.whole.rejected.text });

@@ -41,7 +41,7 @@ export function lineQuestion({ store, name, settings }: LaneContext, batch: Batc
 /** Throws `GivesWay` if a new webhook of the batch has a stored one before it. A repeat has the place of its copy. */
 export function checkLines(tx: LaneTransaction, batch: Batch, { open, behind }: Claimed): void {
   // These would be stored behind a parked key.
-  const hooks = behind.size === 0 ? undefined : [...behind].filter(storesNothing);
+  const hooks = behind.size === 0 ? undefined : [...behind].filter((item) => storesNothing(item));
   if (hooks !== undefined && hooks.length > 0) throw new GivesWay(hooks);
   const lines = tx.webhooksAhead();
   if (lines === undefined) return;

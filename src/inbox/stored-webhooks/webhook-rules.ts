@@ -22,12 +22,18 @@ export function isStoredWebhook({ message, source, isAmongWebhooks }: Item): boo
 export const mayBeStored = ({ line, isAmongWebhooks }: Item): boolean =>
   line !== undefined || isAmongWebhooks;
 
-/** Whether a webhook may neither wait nor go to quarantine. Its handler may pass it on to another route, which stores it as usual. */
-export const storesNothing = ({ request, source }: Item): boolean =>
-  request?.isQuestion === true && request.webhook?.source === source;
+/**
+ * Whether a request may neither wait nor go to quarantine. With AS4 or an Idempotency-Key, that holds only for a refusal. A handler may pass
+ * its webhook on to another route, which stores it as usual.
+ */
+export const storesNothing = ({ request, source }: Item, error?: unknown): boolean =>
+  request?.webhook === undefined
+    ? request?.exchange !== undefined && isRefusal(error)
+    : request.isQuestion && request.webhook.source === source;
 
 /** Whether a handler has said no to a caller that has asked. That is an answer, and not a sign of trouble. */
-export const isAnsweredNo = (item: Item, error: Error): boolean => storesNothing(item) && isRefusal(error);
+export const isAnsweredNo = (item: Item, error: Error): boolean =>
+  storesNothing(item, error) && isRefusal(error);
 
 /** Whether a message comes from the waiting queue, and nothing says that it reached its route without a request. */
 export const mayHaveBeenRequest = (message: Message): boolean =>

@@ -7,6 +7,7 @@ import { splitUrl } from "../keep/request-secrets.ts";
 import { processKeeping } from "./keep-answer.ts";
 import { outcomeResponse } from "./outcome-response.ts";
 import { problemResponse } from "./problem.ts";
+import { refusalResponse } from "./refusal-response.ts";
 import { emptyAnswer, responseOf } from "./stored-response.ts";
 
 /**
@@ -65,7 +66,7 @@ async function answerFirst(
     case "failed":
     case "late":
     case "rejected":
-      return outcomeResponse(processed);
+      return (await refusalResponse([message], [processed], verified)) ?? outcomeResponse(processed);
   }
 }
 

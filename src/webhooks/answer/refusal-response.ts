@@ -33,8 +33,8 @@ async function refusalOf(
 ): Promise<Response | undefined> {
   if (isRejected(one)) return undefined;
   const isQuestion = settings.isQuestion(one.type);
-  // Pub/Sub is a broker. It would repeat a push until it expires, and hold back the later messages of its key.
-  const remembers = !isQuestion && (settings.keeps || !settings.isWebhook);
+  // Not for Pub/Sub, which is a broker. It would repeat a push until it expires, and hold back the later messages of its key.
+  const remembers = settings.keeps && !isQuestion;
   const isExhausted = hasCode(error, "attempts-exhausted");
   const cause = isExhausted ? error!.cause : error;
   if (isRefusal(cause)) {

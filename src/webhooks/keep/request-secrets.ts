@@ -59,24 +59,29 @@ export function findSecrets(
   const dropped = found.map(([name]) => name);
   onReading(
     webRequestOf(request),
-    { dropped, secretParameters: ofUrl.parameters },
+    { dropped, secretHeaders: dropped, secretParameters: ofUrl.parameters },
     () => (secrets.wereRead = true),
   );
   return secrets;
 }
 
-/** Calls `onRead` before anyone reads one of these headers, or a URL that has or had such parameters. */
+/** Calls `onRead` before anyone reads a `dropped` header, a list of all headers with a secret one, or a URL with a secret parameter. */
 export function onReading(
   request: Request,
-  { dropped, secretParameters: [parameter] }: Record<"dropped" | "secretParameters", readonly string[]>,
+  {
+    dropped,
+    secretHeaders: [header],
+    secretParameters: [parameter],
+  }: Record<"dropped" | "secretHeaders" | "secretParameters", readonly string[]>,
   onRead: (name: string, of: "header" | "query parameter") => unknown,
 ): void {
   const { headers, url } = request;
-  for (const method of ["get", "has"] as const) {
-    const read = headers[method].bind(headers);
-    const value = (name: string): unknown => {
-      if (dropped.includes(name.toLowerCase())) onRead(name, "header");
-      return read(name);
+  for (const method of ["get", "has", "entries", "keys", "values", "forEach", Symbol.iterator] as const) {
+    const read = (headers[method] as (...given: unknown[]) => unknown).bind(headers);
+    const value = (...given: unknown[]): unknown => {
+      const name = typeof given[0] === "string" ? given[0].toLowerCase() : header;
+      if (name !== undefined && dropped.includes(name)) onRead(name, "header");
+      return read(...given);
     };
     Object.defineProperty(headers, method, { value, configurable: true });
   }

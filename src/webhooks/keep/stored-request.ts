@@ -1,4 +1,4 @@
-import { PermanentError } from "../../errors.ts";
+import { InboxError, PermanentError } from "../../errors.ts";
 import { SecretNotStored } from "../../inbox/failure/failure.ts";
 import { requestStateOf } from "../../inbox/stored-webhooks/request-state.ts";
 import { shownAs } from "../../message/create-message.ts";
@@ -8,7 +8,7 @@ import { requestHeader, requestIn } from "../../message/stored-webhook.ts";
 import { onReading, type SecretNames } from "./request-secrets.ts";
 
 /** Stands in for the request of a stored message. It throws for a part that is not stored, because a guess could change the wrong row. */
-export function requestOf(message: Message, { withheld }: SecretNames): Request {
+export function requestOf(message: Message, names: SecretNames): Request {
   const stored = requestIn(message);
   const request = new Request("http://localhost/", { method: "POST" });
   for (const [name, value] of Object.entries(message.headers)) {
@@ -23,8 +23,11 @@ export function requestOf(message: Message, { withheld }: SecretNames): Request 
       url: { value: stored.url, configurable: true },
       method: { value: stored.method },
     });
-  const { dropped = [...withheld], secretParameters = [] } = stored ?? {};
-  onReading(request, { dropped, secretParameters }, (name, of) => refuseReading(message, name, of));
+  const { dropped = [...names.withheld], secretParameters = [] } = stored ?? {};
+  const secretHeaders = stored?.dropped?.filter((name) => names.has(name)) ?? [];
+  onReading(request, { dropped, secretHeaders, secretParameters }, (name, of) =>
+    refuseReading(message, name, of),
+  );
   if (stored !== undefined) return request;
   const get = (): never => {
     throw new PermanentError("The URL and method of this request are not stored. Use the message instead.");
@@ -57,8 +60,8 @@ export function withSecretHeaders<Data>(message: Message<Data>, names: SecretNam
 
 /** `null` would say that the sender did not send it. A copy stays out of quarantine, because its sender's repeat has the value. */
 function refuseReading(message: Message, name: string, of: string): never {
-  throw new (requestIn(message)?.isCopy === true ? SecretNotStored : PermanentError)(
+  const text =
     `The ${of} ${showValue(name)} is not stored with this webhook, because it is secret or the format leaves it out. Read it in verify or principal, and use the message in the handler. ` +
-      `If only its name looks secret, give the webhook notSecret: [${showValue(name)}].`,
-  );
+    `If only its name looks secret, give the webhook notSecret: [${showValue(name)}].`;
+  throw requestIn(message)?.isCopy === true ? new SecretNotStored(text) : new InboxError("not-stored", text);
 }

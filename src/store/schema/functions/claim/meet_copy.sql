@@ -19,12 +19,12 @@ begin
   -- An operator who decides about the entry locks it too, so only one of the two finds it open. A webhook that kills its process stays.
   select q.id, q.position, q.attempts, q.failed_deliveries into entry from inbox.quarantine q
    where q.digest = any (digests) and q.position + 0 = any (places) and q.status || '' = 'open'
-     and q.failed_deliveries is not null and q.decision_id is null and q.code || '' <> 'crashed'
+     and (q.failed_deliveries is not null or q.code || '' = 'not-stored') and q.code || '' <> 'crashed' and q.decision_id is null
    order by q.id + 0 limit 1 for update;
   if found then
     delete from inbox.quarantine q where q.id = entry.id;
     update inbox.waiting w
-       set state = 'scheduled', due_at = later, attempts = entry.attempts, failed_deliveries = entry.failed_deliveries,
+       set state = 'scheduled', due_at = later, attempts = entry.attempts, failed_deliveries = coalesce(entry.failed_deliveries, 0),
            last_code = 'webhook-failing'
      where w.position = entry.position;
     return 'reopened';
