@@ -43,10 +43,12 @@ export async function putOff(
     run!.failed(verdict);
     return { answer: { kind: "known" }, endings: [] };
   }
+  // A route that keeps no order has no verdict. Its refusals must not hold the key either, or new webhooks would get 202.
+  const state = verdict?.state ?? (isWebhook && !park && isRefusal(error) ? "overtaken" : undefined);
   const columns: StateColumns =
-    verdict === undefined
+    state === undefined
       ? { code, deferrals: cause === "outside" ? deferrals + 1 : 0 }
-      : columnsOf(verdict.state, { code, counts, deferrals });
+      : columnsOf(state, { code, counts, deferrals });
   const policies = limits.isPatient ? retry : { ...retry, webhookPatienceMs: 0 };
   const answer = await putOffMessage(context.store, context.name, {
     message: storedMessage(item),
