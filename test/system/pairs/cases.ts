@@ -146,6 +146,8 @@ const ordinaryCases: readonly Case[] = [
   ),
   // The only event with a permanent error, for the route that has no quarantine.
   caseWith(["keep-nothing", "repair"]),
+  // A route that keeps no order has its own rules for stored webhooks.
+  caseWith(["stripe", "versions", "refuses"]),
 ];
 
 const routeEvents: Case = ["pause-consumer", "pause-route", "broken-release", "broken-type", "service-down"];

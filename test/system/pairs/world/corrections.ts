@@ -49,6 +49,8 @@ async function begin(world: World, name: string): Promise<Correction> {
   const words = () => [
     ...["replay", "run", moduleFor(world, "correctionFor", name), "--history", "--compensate", name],
     ...["--at-most", "999", "--why", "one cent was missing"],
+    // The rename gives the former consumer a second route.
+    ...(world.has("rename-consumer") ? ["--route", world.release.route] : []),
   ];
   world.operator.corrections.push({ name, ids, words, beganAt: world.journal.note(`${name} begins`) });
   return world.operator.corrections.at(-1)!;
