@@ -33,7 +33,7 @@ test("the process of docs/sources/sqs.md applies a payment once, as it says", as
   await queue.empty();
 });
 
-test("the Lambda function of docs/sources/sqs.md applies a payment once and names what is not done", async (t) => {
+test("the Lambda function of docs/sources/sqs.md applies a payment once and throws for what is not done", async (t) => {
   const database = await exampleDatabase(t);
   const eventSourceARN = "arn:aws:sqs:eu-central-1:123456789012:payments";
   const records = [payment, payment, '{"eventId":"e2","account":"unknown","amount":5}'].map((body, i) => ({
@@ -42,8 +42,10 @@ test("the Lambda function of docs/sources/sqs.md applies a payment once and name
   const call = `
     import assert from "node:assert/strict";
     const event = ${JSON.stringify({ Records: records })};
-    const answer = await handler(event, { getRemainingTimeInMillis: () => 30_000 });
-    assert.deepEqual(answer, { batchItemFailures: [{ itemIdentifier: "m2" }] });
+    await assert.rejects(handler(event, { getRemainingTimeInMillis: () => 30_000 }), {
+      code: "deliver-again",
+      message: /1 of 3 messages/,
+    });
     await accounting.close();`;
   await runExample(t, database, "sqs", inSchema(lambda, database.schema) + call, {});
   const { rows } = await database.pool.query("select balance::int from account");
