@@ -38,8 +38,6 @@ interface Scope {
 
 /** The only storage on a message's path. */
 const scope = new AsyncLocalStorage<Scope>();
-/** Who needs the storage now. An ORM always does, for statements that come after their handler's end. */
-const neededBy = { orm: false, turns: false, watches: false };
 
 const noHandler: Scope = {
   orm: undefined,
@@ -92,7 +90,6 @@ export function outsideScope<T>(work: () => T): T {
 
 /** Runs a handler. Whatever it calls or awaits belongs to it. */
 export function inHandler<T>(orm: object, tx: HandlerWatch, handler: () => T): T {
-  neededBy.orm = true;
   const caller = scope.getStore();
   return scope.run({ orm, tx, turn: caller?.turn, watch: caller?.watch, task: caller?.task }, handler);
 }
@@ -115,7 +112,6 @@ export const callingHandler = (orm: object): HandlerWatch | undefined => {
 /** Runs work that has the keys of a turn. */
 export function inTurn<T>(turn: object | undefined, work: () => T): T {
   const caller = scope.getStore();
-  if (turn !== undefined) neededBy.turns = true;
   if (turn === caller?.turn) return work();
   return scope.run(
     { orm: caller?.orm, tx: caller?.tx, turn, watch: caller?.watch, task: caller?.task },
@@ -126,24 +122,18 @@ export function inTurn<T>(turn: object | undefined, work: () => T): T {
 /** The turn that the current call belongs to. */
 export const callingTurn = (): object | undefined => scope.getStore()?.turn;
 
-/** Says that one user no longer needs the storage. After the last one, Node's promise hooks are turned off. */
-export function restScope(user: "turns" | "watches"): void {
-  neededBy[user] = false;
-  if (!neededBy.orm && !neededBy.turns && !neededBy.watches && !tasks.areWanted) scope.disable();
-}
-
 /** The methods of an `AsyncLocalStorage` that watches use. */
 export interface WatchStorage<Watch> {
   run<T>(watch: Watch, work: () => T): T;
   getStore(): Watch | undefined;
+  /** Does nothing. 0.12.0 calls it if both releases are loaded in one process. */
   disable(): void;
 }
 
-/** Keeps the watch of a handler in this storage. A second `AsyncLocalStorage` would slow every promise once more. */
+/** Keeps the watch of a handler in this storage. A second `AsyncLocalStorage` would make each `run` copy one more entry. */
 export function watchStorage<Watch extends object>(): WatchStorage<Watch> {
   return {
     run(watch, work) {
-      neededBy.watches = true;
       const caller = scope.getStore();
       return scope.run(
         { orm: caller?.orm, tx: caller?.tx, turn: caller?.turn, watch, task: caller?.task },
@@ -151,6 +141,6 @@ export function watchStorage<Watch extends object>(): WatchStorage<Watch> {
       );
     },
     getStore: () => scope.getStore()?.watch as Watch | undefined,
-    disable: () => restScope("watches"),
+    disable() {},
   };
 }

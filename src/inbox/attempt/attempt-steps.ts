@@ -1,5 +1,6 @@
 // The four steps of an attempt, in their order: begin, claim, handle, commit.
 import { hasCode, ignore } from "../../errors.ts";
+import { inTurn } from "../../orm/handler-scope.ts";
 import { publish } from "../../observe/events.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { busyLoop } from "../../util/busy-loop.ts";
@@ -24,7 +25,7 @@ import { checkLines, GivesWay, isOnTrial } from "../stored-webhooks/give-way.ts"
 import { mayBeStored } from "../stored-webhooks/webhook-rules.ts";
 import type { Attempt, Begun, Claim } from "./attempt-progress.ts";
 import { beginBatch } from "./begin-batch.ts";
-import { KeyTurn, shortWaitMs } from "./key-turn.ts";
+import { shortWaitMs } from "./key-turn.ts";
 import { KeyWait } from "./key-wait.ts";
 import { withFreeKeys } from "./put-back.ts";
 import { readPayloads } from "./read-payloads.ts";
@@ -104,7 +105,7 @@ export function handle(attempt: Attempt, claim: Claim): Promise<Work> {
   // A handler that awaits a call of the inbox with its own key would wait for itself, so the call borrows that key. A handler that only
   // returns plain statements awaits nothing. Its calls are therefore not tied to it, and wait for the key like any other message.
   const turn = attempt.way.plain === undefined ? attempt.keys?.turn : undefined;
-  return KeyTurn.during(turn, runNew.bind(undefined, attempt, claim));
+  return inTurn(turn, runNew.bind(undefined, attempt, claim));
 }
 
 /**

@@ -1,7 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import type { Log } from "../../observe/log.ts";
 import { within } from "../../util/within.ts";
-import { inTurn, restScope } from "../../orm/handler-scope.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 
@@ -10,9 +9,6 @@ type Seats = Map<string, Map<KeyTurn, () => void> | undefined>;
 
 /** The seats of each pool. */
 const seatsOf = new WeakMap<object, Seats>();
-
-/** The turns whose calls of the inbox must be recognized. */
-const followed = new Set<KeyTurn>();
 
 const hasNoKey = ({ message }: Item): boolean => message.key === undefined;
 
@@ -99,12 +95,6 @@ export class KeyTurn {
     }
     turn.#deadline = performance.now() + (isShared ? 0 : waitMs);
     return turn;
-  }
-
-  /** Runs handlers or callbacks on behalf of a turn. */
-  static during<T>(turn: KeyTurn | undefined, work: () => T): T {
-    if (turn !== undefined) followed.add(turn);
-    return inTurn(turn, work);
   }
 
   /** The nearest handler or callback that has led to this message and has its key. */
@@ -274,7 +264,6 @@ export class KeyTurn {
       );
       part.#callers = this.#callers;
       part.#state = "closing";
-      followed.add(part);
       return part;
     });
     const kept = new Set(parts.map((part) => part.#names[0]));
@@ -298,7 +287,6 @@ export class KeyTurn {
     this.#lender = this.#borrowers = undefined;
     this.#uncover?.();
     this.#passOn();
-    if (followed.delete(this) && followed.size === 0) restScope("turns");
     this.#onEnd?.forEach((listener) => listener());
   }
 

@@ -2,7 +2,7 @@ import { InboxError } from "../../errors.ts";
 import { showValue } from "../../util/show-value.ts";
 import { inTurn, outsideHandlers } from "../../orm/handler-scope.ts";
 import { markWaiter } from "../../util/awaited.ts";
-import { KeyTurn } from "../attempt/key-turn.ts";
+import type { KeyTurn } from "../attempt/key-turn.ts";
 import { CallbackScope } from "../calls/nested-call.ts";
 import { keyOf, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -85,9 +85,7 @@ async function runInOrder(
   for (const callback of callbacks)
     await new Promise<void>((goOn) => {
       const scope = turn && new CallbackScope(turn);
-      const running = asCaller(callback.item, () =>
-        KeyTurn.during(turn, () => inTurn(scope, () => runOne(context, callback))),
-      );
+      const running = asCaller(callback.item, () => inTurn(scope, () => runOne(context, callback)));
       void running.then(() => {
         if (scope !== undefined) scope.isRunning = false;
         goOn();

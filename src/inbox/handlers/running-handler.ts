@@ -95,7 +95,7 @@ export class RunningHandler implements HandlerRun {
 /** Runs work outside the current handler, its keys and its guards. */
 export const detach = <T>(work: () => T): T => withoutWatch(() => outsideScope(work));
 
-/** Calls a handler as the first task of its run. `isFollowed`: whether Node's promise hooks are on for it anyway. */
+/** Calls a handler as the first task of its run. `isFollowed`: whether it is followed through its `await`s anyway. */
 export function callAsTask(task: Task, isFollowed: boolean, handler: () => unknown): unknown {
   const outer = tasks.unfollowed;
   const follows = isFollowed || tasks.areWanted || currentTask() !== undefined;
