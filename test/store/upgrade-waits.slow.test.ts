@@ -114,14 +114,17 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
     await page;
   });
 
-  test("from the previous release, the script waits for no report, no writer and no vacuum", async (t) => {
-    const { begin, script, tool } = await outdated(t, thisRelease().previous.schemaVersion);
-    const tables = tablesAt(Infinity).filter((table) => table !== "migration");
+  test("from the previous release, the script waits only for the two tables that get a column", async (t) => {
+    const { begin, blocks, script, tool } = await outdated(t, thisRelease().previous.schemaVersion);
+    const tables = tablesAt(Infinity).filter((table) => !["migration", "waiting", "worker"].includes(table));
     await begin(
       `select from ledger, seen, any_entry limit 0; lock table ${tables.join()} in row exclusive mode`,
     );
-    await begin("lock table waiting in share update exclusive mode");
-    await tool.query(script);
+    const writer = await begin("lock table waiting in row exclusive mode");
+    const upgraded = tool.query(script);
+    await blocks(writer);
+    await writer.client.query("commit");
+    await upgraded;
     assert.equal(await versionIn(tool), thisVersion.schemaVersion);
   });
 
