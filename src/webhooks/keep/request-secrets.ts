@@ -65,6 +65,9 @@ export function findSecrets(
   return secrets;
 }
 
+/** What a handler reads that has a credential in it. */
+export type Reading = "header" | "all headers" | "query parameter";
+
 /** Calls `onRead` before anyone reads a `dropped` header, a list of all headers with a secret one, or a URL with a secret parameter. */
 export function onReading(
   request: Request,
@@ -73,14 +76,15 @@ export function onReading(
     secretHeaders: [header],
     secretParameters: [parameter],
   }: Record<"dropped" | "secretHeaders" | "secretParameters", readonly string[]>,
-  onRead: (name: string, of: "header" | "query parameter") => unknown,
+  onRead: (name: string, of: Reading) => unknown,
 ): void {
   const { headers, url } = request;
-  for (const method of ["get", "has", "entries", "keys", "values", "forEach", Symbol.iterator] as const) {
+  for (const method of ["get", "has", "entries", "values", "forEach", Symbol.iterator] as const) {
     const read = (headers[method] as (...given: unknown[]) => unknown).bind(headers);
     const value = (...given: unknown[]): unknown => {
       const name = typeof given[0] === "string" ? given[0].toLowerCase() : header;
-      if (name !== undefined && dropped.includes(name)) onRead(name, "header");
+      if (name !== undefined && dropped.includes(name))
+        onRead(name, typeof given[0] === "string" ? "header" : "all headers");
       return read(...given);
     };
     Object.defineProperty(headers, method, { value, configurable: true });

@@ -5,7 +5,7 @@ import { shownAs } from "../../message/create-message.ts";
 import type { Message } from "../../message/message.ts";
 import { showValue } from "../../util/show-value.ts";
 import { requestHeader, requestIn } from "../../message/stored-webhook.ts";
-import { onReading, type SecretNames } from "./request-secrets.ts";
+import { onReading, type Reading, type SecretNames } from "./request-secrets.ts";
 
 /** Stands in for the request of a stored message. It throws for a part that is not stored, because a guess could change the wrong row. */
 export function requestOf(message: Message, names: SecretNames): Request {
@@ -59,9 +59,11 @@ export function withSecretHeaders<Data>(message: Message<Data>, names: SecretNam
 }
 
 /** `null` would say that the sender did not send it. A copy stays out of quarantine, because its sender's repeat has the value. */
-function refuseReading(message: Message, name: string, of: string): never {
+function refuseReading(message: Message, name: string, of: Reading): never {
   const text =
-    `The ${of} ${showValue(name)} is not stored with this webhook, because it is secret or the format leaves it out. Read it in verify or principal, and use the message in the handler. ` +
-    `If only its name looks secret, give the webhook notSecret: [${showValue(name)}].`;
+    of === "all headers"
+      ? `The handler lists all headers of its request, but the secret header ${showValue(name)} is not stored with this webhook. List message.headers instead, which never has a secret.`
+      : `The ${of} ${showValue(name)} is not stored with this webhook, because it is secret or the format leaves it out. Read it in verify or principal, and use the message in the handler. ` +
+        `If only its name looks secret, give the webhook notSecret: [${showValue(name)}].`;
   throw requestIn(message)?.isCopy === true ? new SecretNotStored(text) : new InboxError("not-stored", text);
 }

@@ -152,7 +152,7 @@ for (const [keyless, most] of [
   ["parallel", 2],
 ] as const)
   test(`a route without a key, and with keyless ${keyless}, runs ${most} of an event's messages at a time`, async (t) => {
-    const { options, closing } = await shop(t);
+    const { options, closing, logged } = await shop(t);
     const [running, seen] = [new Set<string>(), new Set<number>()];
     const handler = async ({ id }: Message) => {
       seen.add(running.add(id).size);
@@ -165,5 +165,5 @@ for (const [keyless, most] of [
       defineConsumer({ ...options, routes: { payments: { format, keyless, handler } } }),
     );
     await sqsLambda(consumer.route("payments"))(event("a", "b"));
-    assert.equal(Math.max(...seen), most);
+    assert.deepEqual([Math.max(...seen), /one at a time/.test(logged.join())], [most, !keyless]);
   });
