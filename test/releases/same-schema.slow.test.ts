@@ -36,6 +36,10 @@ for (const { commit } of releases)
     const [expected, stepByStep] = [await newCatalog(t), await restored()];
     const since = new Date();
     await previous.migrate(stepByStep.pool);
+    // These columns have come since, and must be empty in old rows.
+    await stepByStep.pool.query(
+      "alter table waiting add refused_with smallint; alter table worker add process text",
+    );
     for (const [way, upgrade] of Object.entries(ways)) {
       const database = await restored();
       await upgrade(database);
