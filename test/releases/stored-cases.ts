@@ -137,7 +137,11 @@ export const storedCases: Readonly<Record<string, (shop: Shop) => Promise<void>>
   async "webhooks with the default producer of their format"({ route, booked }) {
     const before = await booked("hooks");
     for (const [format, init] of webhooks) {
-      const hooks = route("hooks", { format, webhook: { verify: false }, formerNames: [`http:${format}`] });
+      const hooks = route("hooks", {
+        format,
+        webhook: { verify: false, keepFailed: true },
+        formerNames: [`http:${format}`],
+      });
       assert.equal((await post(hooks, "/hooks", init)).status, 204, format);
     }
     assert.deepEqual(await booked("hooks"), before);

@@ -35,7 +35,11 @@ export const storedFill: Fill = {
   },
   async "webhooks with the default producer of their format"({ route }) {
     for (const [format, init] of webhooks) {
-      const hooks = route("hooks", { format, webhook: { verify: false }, formerNames: [`http:${format}`] });
+      const hooks = route("hooks", {
+        format,
+        webhook: { verify: false, keepFailed: true },
+        formerNames: [`http:${format}`],
+      });
       assert.equal((await post(hooks, "/hooks", init)).status, 204);
     }
   },
