@@ -37,7 +37,7 @@ export class Refused extends InboxError {
 /** Whether a handler has returned or thrown such a response. */
 export const isRefusal = (error: unknown): error is Refused => error instanceof Refused;
 
-/** The error of reading a secret that a stored webhook lacks. It is no sign that the handler is broken. */
+/** The error of reading a secret that a stored webhook lacks. It does not mean that the handler is broken. */
 export class SecretNotStored extends Error {}
 
 /** Says why an attempt has failed, for `waitAfter`. */

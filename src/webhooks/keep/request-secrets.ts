@@ -1,4 +1,4 @@
-// Whoever has a sender's token can forge webhooks. So a message loses its request's credentials as soon as its format has read it.
+// An attacker who finds a sender's token can forge webhooks. So a message loses its request's credentials as soon as its format has read it.
 import { noteCopy, wholeDeliveryOf } from "../../message/copies.ts";
 import { changeMessage } from "../../message/create-message.ts";
 import { credentialHeaders, looksSecret } from "../../message/credential-headers.ts";
