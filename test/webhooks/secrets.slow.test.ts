@@ -105,6 +105,8 @@ const readers: Record<string, (message: Message, request: Request) => unknown> =
   "a header of the message": ({ headers }) => headers["x-gitlab-token"],
   "a copy of the headers": (_, request) => Object.fromEntries(request.headers)["x-gitlab-token"],
   "new Headers": (_, request) => new Headers(request.headers).get("x-gitlab-token"),
+  "a loop over the names": (_, { headers }) =>
+    [...headers.keys()].filter((name) => name === "x-gitlab-token").map((name) => headers.get(name)),
   "the URL": (_, request) => new URL(request.url).searchParams.get("api_key"),
 };
 

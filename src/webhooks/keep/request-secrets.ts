@@ -79,7 +79,7 @@ export function onReading(
   onRead: (name: string, of: Reading) => unknown,
 ): void {
   const { headers, url } = request;
-  for (const method of ["get", "has", "entries", "values", "forEach", Symbol.iterator] as const) {
+  for (const method of ["get", "has", "entries", "keys", "values", "forEach", Symbol.iterator] as const) {
     const read = (headers[method] as (...given: unknown[]) => unknown).bind(headers);
     const value = (...given: unknown[]): unknown => {
       const name = typeof given[0] === "string" ? given[0].toLowerCase() : header;
