@@ -12,8 +12,8 @@ Run a command as \`npx --no-install inbox COMMAND\`. \`--help\` adds examples, a
 Commands find the database through \`DATABASE_URL\`, or through \`PGHOST\` and the other libpq variables. They write data to stdout and
 everything else to stderr.
 
-With \`--module\`, a command reads the schema, the routes and the encryption keys from your consumer's module. Without it, pass \`--schema\` if yours is not
-\`inbox\`, or a pattern such as \`'tenant_*'\`. Then name a module that exports \`payloadKeys\`, \`redact\` and \`redactHeaders\` with \`--config\` or \`INBOX_CONFIG\`.
+With \`--module\`, a command reads the schema, the routes, the encryption keys and the hidden fields from your consumer's module. Without it, pass \`--schema\` if yours is not
+\`inbox\`, or a pattern such as \`'tenant_*'\`. Then name a module that exports \`payloadKeys\` with \`--config\` or \`INBOX_CONFIG\`.
 
 ## Exit codes
 

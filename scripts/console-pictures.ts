@@ -10,6 +10,7 @@ import { postgres } from "../src/store/postgres.ts";
 import { entryId } from "../test/operate/quarantine/support.ts";
 import { testPool } from "../test/support/postgres.ts";
 import { startTestServer } from "../test/support/server.ts";
+import { hiding } from "../test/support/hiding.ts";
 
 const documented = ["overview-light", "problems-light", "entry-dark"];
 
@@ -30,7 +31,11 @@ try {
   await badNight({ url: server.url, schema, pool, store, admin: createAdmin({ store }) });
   const browser = await openBrowser(scope);
   const who = () => ({ name: "ann", may: "decide" }) as const;
-  const url = await serveConsole(scope, { store, who, title: "shop, production", redact: ["/card/number"] });
+  const url = await serveConsole(scope, {
+    store: hiding(store, { redact: ["/card/number"] }),
+    who,
+    title: "shop, production",
+  });
   for (const [look, options] of Object.entries(looks)) {
     const page = await browser.newPage(options);
     for (const [name, path] of Object.entries(pagesOf(await entryId(store, "pay-9")))) {

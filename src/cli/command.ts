@@ -1,4 +1,4 @@
-import { Command, Option } from "commander";
+import { Command } from "commander";
 import { userInfo } from "node:os";
 import type { ConsumerChanges } from "../consumer/definition.ts";
 import { EntryRoutes } from "../consumer/entry-route.ts";
@@ -26,8 +26,7 @@ import { moduleOption, schemaOption } from "./flags/options.ts";
 import { warnOfUnknown } from "./flags/typed-values.ts";
 import { ownHistories } from "../store/history/destination-history.ts";
 import { ownRoutes } from "../store/queue/route-names.ts";
-import { hidingStore } from "../operate/hiding-store.ts";
-import { createRedaction } from "../operate/redact.ts";
+import { ownHidden } from "../message/hidden.ts";
 
 /** A command with the options that all have. `notes` stand below its options, in lines of at most 80 characters. */
 export const command = (name: string, description: string, notes = ""): Command =>
@@ -50,12 +49,7 @@ export const storeCommand = (name: string, description: string, notes?: string):
   command(name, description, notes)
     .addOption(moduleOption())
     .addOption(schemaOption())
-    .addOption(
-      new Option(
-        "--config <module>",
-        "a module that exports payloadKeys, redact or redactHeaders (default: INBOX_CONFIG)",
-      ),
-    );
+    .option("--config <module>", "a module that exports payloadKeys (default: INBOX_CONFIG)");
 
 /** The values of `decisionCommand`. */
 export interface DecisionOptions extends StoreOptions {
@@ -118,6 +112,7 @@ export async function withStore<Result>(
     const { payloadKeys, redact, redactHeaders } = config;
     const common = {
       payloadKeys,
+      [ownHidden]: { redact, redactHeaders },
       [ownHistories]: parts && homeStore(parts.store).histories,
       [ownRoutes]: parts && homeStore(parts.store).routes,
     };
@@ -135,9 +130,9 @@ export async function withStore<Result>(
     const consumer = [options.consumer, options.of, options.successor];
     await warnOfUnknown(io, store, { consumer, destination: [options.destination], route: [options.route] });
     return await use({
-      store: hidingStore(store, createRedaction(config)),
+      store,
       stores: isSchemaStores(parts?.store) ? parts.store : stores,
-      admin: adminWith({ store, redact, redactHeaders }, parts && new EntryRoutes(parts, store).checksOf),
+      admin: adminWith({ store }, parts && new EntryRoutes(parts, store).checksOf),
       pool,
       parts,
       config,

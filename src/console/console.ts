@@ -15,7 +15,7 @@ import {
 } from "../util/options/option-rules.ts";
 import { createLog, type Log, type Logger } from "../observe/log.ts";
 import { adminWith } from "../operate/admin.ts";
-import { createRedaction, type RedactionOptions } from "../operate/redact.ts";
+import { createRedaction, refuseStrayLists } from "../operate/redact.ts";
 import { checkStore } from "../store/check-store.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { databaseTime } from "../store/replay/find-records.ts";
@@ -49,12 +49,11 @@ import { readTypedQuery } from "./typed-query.ts";
 import type { Operator, Visit } from "./visit.ts";
 import { waiting } from "./waiting.ts";
 import { decidePause, pausePage } from "./pause-page.ts";
-import { hidingStore } from "../operate/hiding-store.ts";
 import { keyPage } from "./key-page.ts";
 import { decideResend, resendPage } from "./resend-page.ts";
 
-export interface ConsoleOptions extends RedactionOptions {
-  /** With many schemas, the console begins with a list of them. */
+export interface ConsoleOptions {
+  /** A consumer's store hides what that consumer hides. With many schemas, the console begins with a list of them. */
   readonly store: Store | SchemaStores;
   /** Who sends a request, as your application knows it: a name, and `read` or `decide`. Return nothing for everyone else. */
   readonly who: Who;
@@ -82,8 +81,6 @@ const rules: OptionRules<ConsoleOptions & ConsumerConsoleOptions> = {
   ),
   title: aText,
   logger: anything,
-  redact: anything,
-  redactHeaders: anything,
 };
 
 /** Edited payloads come back with the form, and each byte can take three characters. */
@@ -137,12 +134,12 @@ const pages: Readonly<Record<string, (visit: Visit) => Page | Promise<Page | str
 export function inboxConsole(
   options: ConsoleOptions | ConsumerConsoleOptions,
 ): (request: Request) => Promise<Response> {
+  refuseStrayLists("inboxConsole", { ...options });
   checkOptions<Partial<ConsoleOptions & ConsumerConsoleOptions>>("", options, rules);
   if (!("consumer" in options)) return consoleOfAll(options, undefined);
   const { consumer, ...rest } = options;
   if (!isConsumer(consumer) || "store" in rest)
     throw invalidOption("Pass either store or consumer (the result of defineConsumer).");
-  createRedaction({ redact: rest.redact, redactHeaders: rest.redactHeaders });
   const { logger, payloadKeys } = definitionOf(consumer);
   const log = createLog(rest.logger ?? logger, payloadKeys !== undefined);
   return async (request) => {
@@ -198,25 +195,17 @@ function consoleOf(
   { stores, schemasPath, declared }: Place,
 ): (request: Request) => Promise<Response> {
   checkStore(store);
-  const { who, basePath = "", title = "", redact, redactHeaders } = options;
+  const { who, basePath = "", title = "" } = options;
   const routes = declared && new EntryRoutes(declared.parts, store);
-  const admin = adminWith({ store, redact, redactHeaders }, routes?.checksOf);
-  const redaction = createRedaction({ redact, redactHeaders });
+  const admin = adminWith({ store }, routes?.checksOf);
+  const redaction = createRedaction(store.hidden);
   const log = declared?.log ?? createLog(options.logger, store.sealer.seals);
-  const ofAllVisits = {
-    store: hidingStore(store, redaction),
-    admin,
-    redaction,
-    routes,
-    title,
-    basePath,
-    schemasPath,
-  };
+  const ofAllVisits = { store, admin, redaction, routes, title, basePath, schemasPath };
 
   async function visitOf(request: Request, path: string, me: Operator): Promise<Visit> {
     const query = new URL(request.url).searchParams;
     const now = await databaseTime(store);
-    const queues = await queueStatus(ofAllVisits.store, mostCounted + 1);
+    const queues = await queueStatus(store, mostCounted + 1);
     return { ...ofAllVisits, me, path, query, now, queues };
   }
 

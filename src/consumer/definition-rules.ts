@@ -5,6 +5,7 @@ import { checkHandler } from "../inbox/handler.ts";
 import { aConsumerName, anOutbox, engineRules } from "../inbox/option-rules.ts";
 import { sourceRules, workerRules } from "../inbox/run/run-rules.ts";
 import { refuseInvisible } from "../message/check-name.ts";
+import { pointerTree } from "../message/json-pointer.ts";
 import { aSchema } from "../inbox/handlers/by-type.ts";
 import {
   aFlag,
@@ -46,6 +47,11 @@ const byName = unshown(
   (parts: unknown) => typeof parts === "object" && parts !== null && !Array.isArray(parts),
 );
 
+const aListOfTexts: Rule = mustBe(
+  "a list of texts",
+  (list) => Array.isArray(list) && list.every((item) => typeof item === "string"),
+);
+
 const { transactions, ...ofEngine } = engineRules;
 
 export const consumerRules: OptionRules<ConsumerDefinition> = {
@@ -67,6 +73,11 @@ export const consumerRules: OptionRules<ConsumerDefinition> = {
   schema: anything,
   schemas: anything,
   payloadKeys: anything,
+  redact(pointers, field) {
+    aListOfTexts(pointers, field);
+    pointerTree(pointers as readonly string[], field);
+  },
+  redactHeaders: aListOfTexts,
   prepare: anything,
   routes: required(byName),
   destinations: byName,

@@ -1,6 +1,7 @@
 import type { Around } from "../inbox/handlers/around.ts";
 import type { InboxOptions } from "../inbox/options.ts";
 import type { RunOptions } from "../inbox/run/run.ts";
+import type { RedactionOptions } from "../operate/redact.ts";
 import type { DbOf } from "../orm/db-of.ts";
 import type { SchemaOf } from "../store/many-schemas/schema-stores.ts";
 import type { ManySchemasOptions } from "../store/postgres.ts";
@@ -13,6 +14,7 @@ export interface ConsumerOptions
   extends
     Omit<InboxOptions, "store" | "consumer" | "payloadSchema" | "orm" | "around" | "transactions">,
     Pick<ManySchemasOptions, "schemas" | "payloadKeys" | "prepare">,
+    RedactionOptions,
     Pick<RunOptions, "stopTimeoutMs" | "workerLeaseMs" | "stalledAfterMs" | "listen"> {
   /** The consumer's name, 1 to 128 bytes. It is part of every id's key: if it changes, old messages are new again. */
   readonly name: string;

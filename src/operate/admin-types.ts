@@ -21,7 +21,6 @@ import type { ErasedMatching, EraseMatchingOptions } from "./erase-matching.ts";
 import type { Explanation, ExplainRequest } from "./explain.ts";
 import type { Found } from "./find.ts";
 import type { GivenUp, GiveUpOptions } from "./give-up.ts";
-import type { RedactionOptions } from "./redact.ts";
 import type { RetentionStatus } from "./retention/retention-status.ts";
 import type { RepairInput } from "./repair-message.ts";
 import type { WaitingPage, WaitingSearch, WaitingSearchOptions } from "./search-waiting.ts";
@@ -34,8 +33,8 @@ import type { Pausable, PausedPart } from "../store/queue/part-pauses.ts";
 import type { RouteStatus } from "../store/queue/route-status.ts";
 import type { EffectHistoryOutcome } from "../store/history/destination-history.ts";
 
-export interface AdminOptions extends RedactionOptions {
-  /** Where the inbox keeps its tables: `postgres(pool)`. */
+export interface AdminOptions {
+  /** `await consumer.store()`, which hides what that consumer hides. With `postgres(pool)`, only credentials in headers are hidden. */
   readonly store: Store;
   /** What the payload of a repaired message must match: usually the schema that the consumer uses. */
   readonly payloadSchema?: StandardSchemaV1 | undefined;

@@ -33,7 +33,7 @@ import { eraseMatching } from "./erase-matching.ts";
 import { explain } from "./explain.ts";
 import { find } from "./find.ts";
 import { giveUp } from "./give-up.ts";
-import { createRedaction } from "./redact.ts";
+import { createRedaction, refuseStrayLists } from "./redact.ts";
 import { retentionStatus } from "./retention/retention-status.ts";
 import {
   bodyOf,
@@ -53,11 +53,10 @@ import { setPause } from "./pause-consumer.ts";
 import { listPausedParts } from "../store/queue/part-pauses.ts";
 import { routeStatus } from "../store/queue/route-status.ts";
 import { refuseRetryOfRepaired } from "../store/many-schemas/other-repairs.ts";
-import { hidingStore } from "./hiding-store.ts";
 import { declaredIdentity, keptByDecoded, namingEncoded } from "./stored-identity.ts";
 import type { Admin, AdminOptions, PurgeOptions } from "./admin-types.ts";
 
-/** Returns the operations of the command line as functions. Throws `invalid-option` if `redact` contains something that is not a JSON pointer. */
+/** Returns the operations of the command line as functions. Throws `invalid-option`. */
 export const createAdmin = (options: AdminOptions): Admin => adminWith(options, undefined);
 
 /** `createAdmin`, where `checksOf` finds the schemas for the repair of each entry. */
@@ -65,17 +64,15 @@ export function adminWith(
   options: AdminOptions,
   checksOf: ((entry: QuarantineEntry) => Promise<RepairChecks>) | undefined,
 ): Admin {
+  refuseStrayLists("createAdmin", { ...options });
   checkOptions("createAdmin: ", options, {
     store: anything,
     payloadSchema: anything,
     handler: anything,
-    redact: anything,
-    redactHeaders: mustBe("a list of names", Array.isArray),
   });
-  const { store: whole, payloadSchema, handler, ...hidden } = options;
+  const { store, payloadSchema, handler } = options;
   const checks = { payloadSchema, handler };
-  const redaction = createRedaction(hidden);
-  const store = hidingStore(whole, redaction);
+  const redaction = createRedaction(store?.hidden);
 
   async function openEntry(id: string): Promise<QuarantineEntry> {
     const entry = await findEntry(store, id);
@@ -160,7 +157,7 @@ export function adminWith(
       const entry = await findEntry(store, id);
       return entry && showEntry(redaction, entry);
     },
-    entry: async (id) => findEntry(whole, id),
+    entry: async (id) => findEntry({ ...store, hiddenEcho: undefined }, id),
 
     async decide(kind, id, decider) {
       const who = checkedDecider(decider);

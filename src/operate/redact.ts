@@ -1,11 +1,10 @@
-import { InboxError } from "../errors.ts";
+import { InboxError, invalidOption } from "../errors.ts";
 import { pointerTree } from "../message/json-pointer.ts";
 import { readJson } from "../message/json-document.ts";
 import { looksSecret } from "../message/credential-headers.ts";
 import { requestHeader, unsignedHeader } from "../message/stored-webhook.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
 import { hide, mask, putBack } from "./hidden-parts.ts";
-import { echoPattern } from "../message/hide-echo.ts";
 
 /** Hides parts of payloads and headers from people. */
 export interface Redaction {
@@ -19,10 +18,9 @@ export interface Redaction {
   restore(edited: Uint8Array | string, original: Uint8Array | null): Uint8Array | string;
   /** Whether any part of payloads is redacted. */
   readonly namesParts: boolean;
-  /** The `echoPattern` of the redacted parts, if there are any. */
-  readonly echo: RegExp | undefined;
 }
 
+/** What a consumer hides from operators. */
 export interface RedactionOptions {
   /**
    * JSON pointers (RFC 6901) of redacted parts of payloads. `*` stands for every member or item.
@@ -39,8 +37,21 @@ export interface RedactionOptions {
   readonly redactHeaders?: readonly string[] | undefined;
 }
 
+/** Throws `invalid-option` if `given` has a list that the consumer lacks, because that list would hide nothing. */
+export function refuseStrayLists(where: string, given: object, consumer: RedactionOptions = {}): void {
+  const lines = (["redact", "redactHeaders"] as const).flatMap((name) => {
+    const list: unknown = Reflect.get(given, name);
+    const isStray = Array.isArray(list) && list.some((item: string) => !consumer[name]?.includes(item));
+    return isStray ? [`\n  ${name}: ${JSON.stringify(list)},`] : [];
+  });
+  if (lines.length > 0)
+    throw invalidOption(
+      `Only a consumer hides fields and headers. Move this from ${where} into defineConsumer:${lines.join("")}`,
+    );
+}
+
 /** Throws `invalid-option` unless `redact` has JSON pointers. */
-export function createRedaction({ redact = [], redactHeaders = [] }: RedactionOptions): Redaction {
+export function createRedaction({ redact = [], redactHeaders = [] }: RedactionOptions = {}): Redaction {
   const root = pointerTree(redact, "redact");
   // Pointers cannot reach into this header, and it holds parts of the same event.
   const withPayload = root.children.size > 0 ? [unsignedHeader] : [];
@@ -48,7 +59,6 @@ export function createRedaction({ redact = [], redactHeaders = [] }: RedactionOp
   const names = new Set([requestHeader, ...withPayload, ...redactHeaders].map((name) => name.toLowerCase()));
   return {
     namesParts: root.children.size > 0,
-    echo: root.children.size > 0 ? echoPattern(root) : undefined,
     payload(text) {
       if (root.children.size === 0) return text;
       return typeof readJson(text) === "string" ? undefined : hide(text, [root]);

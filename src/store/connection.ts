@@ -1,4 +1,5 @@
 import { hasCode, ignore, InboxError } from "../errors.ts";
+import type { Hidden } from "../message/hidden.ts";
 import { noJitSql, type Driver, type DriverConnection } from "./drivers/driver.ts";
 import { byIndexMark } from "./drivers/kept-plans.ts";
 import type { DeclaredHistories } from "./history/destination-history.ts";
@@ -11,6 +12,8 @@ export interface StoreFacts {
   /** The schema, as given to `inbox migrate`. */
   readonly schema: string;
   readonly sealer: Sealer;
+  /** Internal. What the consumer that has made this store hides from operators. */
+  readonly hidden?: Hidden | undefined;
   /** Internal. The `echoPattern` of the fields that its reader must not see in what destinations have answered. */
   readonly hiddenEcho?: RegExp | undefined;
   /** The routes of the declared consumer that has made this store. */

@@ -1,4 +1,5 @@
 import { hasCode, InboxError } from "../errors.ts";
+import { echoOf, ownHidden, type Hidden } from "../message/hidden.ts";
 import { connectionOver, type StoreCore } from "./connection.ts";
 import { driverFor } from "./drivers/detect.ts";
 import type { Driver, DriverConnection } from "./drivers/driver.ts";
@@ -137,10 +138,13 @@ function storeIn(
   const servers = new Set<string | undefined>();
   const forgetServers = (): void => servers.clear();
   let path = quoted;
+  const hidden = (options as { readonly [ownHidden]?: Hidden })[ownHidden];
   const core: StoreCore = {
     driver,
     schema,
     sealer: createSealer(options.payloadKeys),
+    hidden,
+    hiddenEcho: echoOf(hidden),
     routes: (options as { readonly [ownRoutes]?: StoreCore["routes"] })[ownRoutes],
     histories: (options as { readonly [ownHistories]?: StoreCore["histories"] })[ownHistories],
     async lossBehind(error) {

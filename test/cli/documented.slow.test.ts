@@ -128,10 +128,7 @@ test("the functions of docs/operations/repairs.md do what the page says", { time
   const [program = ""] = examplesOf("docs/operations/repairs.md");
   const example =
     consumer.replace("export default", "const declared =") +
-    program.replace(
-      /^import \* as accounting .*/m,
-      'const accounting = { default: declared, redact: ["/card/number"] };',
-    );
+    program.replace(/^import consumer .*/m, 'const consumer = declared.with({ redact: ["/card/number"] });');
   const stdout = await runExample(t, database, "quarantine", example, {});
   assert.match(stdout, /2 no account/);
   assert.doesNotMatch(stdout, /4111/);

@@ -20,8 +20,7 @@ for (const tenants of [[], ["a"]])
       join(cwd, "shop.mjs"),
       `import pg from ${JSON.stringify(import.meta.resolve("pg"))};
        import { defineConsumer } from "transactional-inbox";
-       export const redact = ["/card"];
-       export default defineConsumer({ name: "shop", pool: (url) => new pg.Pool({ connectionString: url }),
+       export default defineConsumer({ name: "shop", pool: (url) => new pg.Pool({ connectionString: url }), redact: ["/card"],
          ${tenants.length > 0 ? 'schema: () => "tenant_a", schemas: "tenant_*",' : ""} routes: { orders: { handler() {} } } });`,
     );
     const many = tenants.length > 0 ? { schema: () => "tenant_a", schemas: "tenant_*" } : {};

@@ -191,7 +191,7 @@ test("try shows what a handler would do with an entry or its repair, and does no
   assert.deepEqual(await admin.decisions(), []);
 });
 
-test("encrypted payloads need the keys of a module, which can also redact parts", async (t) => {
+test("encrypted payloads need the keys of a module", async (t) => {
   const key = randomBytes(32);
   const desk = await testDesk(t, { payloadKeys: { current: () => ({ id: "k1", key }), byId: () => key } });
   await put(desk.store, "m1", { payload: '{"card":"4111","amount":5}' });
@@ -202,7 +202,7 @@ test("encrypted payloads need the keys of a module, which can also redact parts"
 
   const shown = await inbox("quarantine", "show", id, "--config", config);
   assert.equal(shown.code, 0, shown.stderr);
-  assert.match(shown.stdout, /payload +\{"card":"\*\*\*","amount":5\}/);
+  assert.match(shown.stdout, /payload +\{"card":"4111","amount":5\}/);
   const byVariable = await runInbox(["quarantine", "show", id, "--payload", "--schema", desk.schema], {
     env: { ...env, INBOX_CONFIG: config },
   });
@@ -247,10 +247,9 @@ test("a module without settings, or with wrong ones, is wrong usage", async (t) 
   const { inbox, file } = await testDesk(t);
   let n = 0;
   for (const [content, reason] of [
-    ["export const something = 1;", /exports none of payloadKeys, redact, redactHeaders/],
+    ["export const something = 1;", /does not export payloadKeys/],
     ["export const payloadKeys = { current: 1 };", /must have two functions/],
-    ["export const redact = '/card';", /must be a list of texts/],
-    ["export const redact = ['card'];", /redact\[0\]/],
+    ["export const redact = ['/card'];", /into defineConsumer:\s+redact: \["\/card"\],/],
   ] as const) {
     const { code, stdout, stderr } = await inbox(
       ...["quarantine", "list", "--config", file(`config-${n++}.mjs`, content)],

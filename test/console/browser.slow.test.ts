@@ -49,6 +49,7 @@ test("the console in a browser", async (t) => {
     pool,
     schema: database.schema,
     logger: keepLog().logger,
+    redact: ["/card/number"],
     routes: {
       payments: { formerNames: [""], handler: (_message, { tx }) => tx.query("select 1 as one") },
       refunds: { handler: () => undefined },
@@ -59,7 +60,6 @@ test("the console in a browser", async (t) => {
     consumer,
     basePath: "/ops/inbox",
     title: "shop",
-    redact: ["/card/number"],
     who: () => ({ name: "ann", may: "decide" }),
   });
   const conflict = await entryId(store, "pay-9");

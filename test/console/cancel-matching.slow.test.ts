@@ -10,6 +10,7 @@ import { testPool } from "../support/postgres.ts";
 import { requireOrSkip } from "../support/require-or-skip.ts";
 import { chromiumPath, looks, openBrowser, serveConsole } from "./browser.ts";
 import { ann, desk } from "./desk.ts";
+import { hiding } from "../support/hiding.ts";
 
 const filter = "?destination=there&text=owe+NaN";
 const path = `/cancel-matching${filter}`;
@@ -88,7 +89,10 @@ for (const look of ["light", "phone"] as const)
             Array.from({ length: 500 }, (_, n) => mail(at + n)),
           ),
         );
-      const url = await serveConsole(t, { store: place.store, who: () => ann, redact: ["/card"] });
+      const url = await serveConsole(t, {
+        store: hiding(place.store, { redact: ["/card"] }),
+        who: () => ann,
+      });
       const page = await (await openBrowser(t)).newPage(looks[look]);
       page.setDefaultTimeout(120_000);
       async function assertUsable(text: string): Promise<void> {

@@ -2,6 +2,8 @@ import { inboxConsole, type ConsoleOptions } from "../../src/console.ts";
 import type { Store } from "../../src/store/store.ts";
 import { keepLog } from "../support/log.ts";
 import { until } from "../support/wait.ts";
+import { hiding } from "../support/hiding.ts";
+import type { Hidden } from "../../src/message/hidden.ts";
 
 export const ann = { name: "ann", may: "decide" } as const;
 const base = "http://localhost/ops/inbox";
@@ -13,9 +15,12 @@ export interface Answer {
 }
 
 /** A console, asked without a server. */
-export function desk({ store }: { readonly store: Store }, options: Partial<ConsoleOptions> = {}) {
+export function desk(
+  { store }: { readonly store: Store },
+  { redact, redactHeaders, ...options }: Partial<ConsoleOptions> & Hidden = {},
+) {
   const answer = inboxConsole({
-    store,
+    store: (redact ?? redactHeaders) ? hiding(store, { redact, redactHeaders }) : store,
     who: () => ann,
     basePath: "/ops/inbox",
     logger: keepLog().logger,

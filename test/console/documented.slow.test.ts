@@ -19,15 +19,15 @@ import { exampleDatabase, examplesOf, runExample } from "../support/run-example.
 
 const [mounting = "", forEachRequest = ""] = examplesOf("docs/operations/console.md");
 const program = mounting.replace(
-  'import * as billing from "./consumer.ts";',
-  'declare const billing: { default: import("transactional-inbox").Consumer<"payments">; redact: string[]; redactHeaders: string[] };',
+  'import consumer from "./consumer.ts";',
+  'declare const consumer: import("transactional-inbox").Consumer<"payments">;',
 );
 
 const behindProxy = mounting.replace(
-  'import * as billing from "./consumer.ts";',
+  'import consumer from "./consumer.ts";',
   () =>
     `${examplesOf("docs/doctor.md")[0]!.replace("export default", "const declared =")}
-  const billing = { default: declared, redact: ["/card"], redactHeaders: ["x-signature"] };`,
+  const consumer = declared.with({ redact: ["/card"], redactHeaders: ["x-signature"] });`,
 );
 
 test("the console of docs/operations/console.md refuses a stranger, and lets only its operator decide", async (t) => {

@@ -6,7 +6,8 @@ import { refused } from "../../src/relay.ts";
 import { runHere } from "../cli/in-process.ts";
 import { desk } from "../console/desk.ts";
 import { ann, partner, sendingShop } from "./sending.ts";
-import { createRedaction } from "../../src/operate/redact.ts";
+import { echoOf } from "../../src/message/hidden.ts";
+import { hiding } from "../support/hiding.ts";
 
 const redact = ["/iban"];
 const json = { item: "green lamp", iban: "XXSECRET" };
@@ -88,7 +89,7 @@ test("a redacted field that a destination echoes is neither shown nor searched",
       : refused(new Error(`HTTP 422: ${JSON.stringify(json)}`));
   await ask({ id: "a", json }, { id: "b", json });
   await relay();
-  const admin = createAdmin({ store, redact });
+  const admin = createAdmin({ store: hiding(store, { redact }) });
   for (const id of ["a", "b"])
     assert.match(JSON.stringify((await admin.explain({ id }))[0]?.attempts), /green lamp.*\*\*\*/);
   const pages = ["a", "b"].map((id) => `/message?destination=partner&producer=shop&id=${id}`);
@@ -117,12 +118,6 @@ test("a response hides a field wherever it is cut", () => {
   for (const pointers of [["/payee/iban", "/straße/*"], ["/*"]])
     for (const text of texts)
       for (let end = 0; end <= text.length; end++)
-        assert.doesNotMatch(
-          hideInResponse(text.slice(0, end), createRedaction({ redact: pointers }).echo),
-          /Z/,
-        );
-  assert.equal(
-    hideInResponse('{"iban":12,"id":1}', createRedaction({ redact }).echo),
-    '{"iban":"***","id":1}',
-  );
+        assert.doesNotMatch(hideInResponse(text.slice(0, end), echoOf({ redact: pointers })), /Z/);
+  assert.equal(hideInResponse('{"iban":12,"id":1}', echoOf({ redact })), '{"iban":"***","id":1}');
 });

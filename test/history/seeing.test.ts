@@ -16,6 +16,7 @@ import { desk } from "../console/desk.ts";
 import { shop } from "../consumer/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { testPool } from "../support/postgres.ts";
+import { hiding } from "../support/hiding.ts";
 
 const hostile = "<script>\u001b[31m100%_";
 const redact = ["/card"];
@@ -155,7 +156,7 @@ test("what is redacted or encrypted is neither shown nor found, and a search say
   const { pool, inbox } = await withHistory(t, { payloadKeys });
   const store = postgres(pool, { payloadKeys });
   const hidden = { redact, redactHeaders: ["x-token"] };
-  const admin = createAdmin({ store, ...hidden });
+  const admin = createAdmin({ store: hiding(store, hidden) });
   const search = async (text: string) => {
     const { rows, searched, unsearched } = await admin.listHistory({ text });
     return [rows.map(({ messageId }) => messageId), searched, unsearched.redacted];

@@ -30,8 +30,8 @@ test("an unknown option throws, and the error suggests the nearest name", () => 
       /no option json: comment/,
     ],
     [
-      () => createAdmin({ store, redakt: [] } as never),
-      /no option createAdmin: redakt\. Did you mean redact\?/,
+      () => createAdmin({ store, handlr: {} } as never),
+      /no option createAdmin: handlr\. Did you mean handler\?/,
     ],
     [() => httpDestination({ url: "https://example.test", timeout: 5 } as never), /Did you mean timeoutMs\?/],
     [

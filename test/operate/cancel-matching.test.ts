@@ -11,6 +11,7 @@ import { doneCount } from "../../src/store/quarantine/decision.ts";
 import { objects, testDesk } from "../cli/desk.ts";
 import { bundle, inTransaction, testOutbox } from "../outbox/support.ts";
 import { effect, openDestination, settleEffects, takeEffects, until, verdict } from "../relay/support.ts";
+import { hiding } from "../support/hiding.ts";
 
 const ann = { by: "ann", why: "a bug" };
 const search = { destination: "there", text: "owe nan" };
@@ -67,7 +68,7 @@ test("a search reads encrypted payloads, reveals no redacted part, and counts wh
     ]),
   );
   await commit((tx) => other.send(tx, wrong("other key")));
-  const admin = createAdmin({ store, redact: ["/card"] });
+  const admin = createAdmin({ store: hiding(store, { redact: ["/card"] }) });
   assert.deepEqual(
     (await admin.searchWaiting()).rows.map((row) => row.preview),
     ['{"subject":"You owe NaN","card":"***"}', "(hidden)", "(encrypted)"],
@@ -90,7 +91,7 @@ test("a dry run warns of inexact matches and of other producers beyond its ten e
     ]),
   );
   await commit((tx) => outboxOver({ store, producer: "billing" }).send(tx, wrong("other")));
-  const admin = createAdmin({ store, redact: ["/card"] });
+  const admin = createAdmin({ store: hiding(store, { redact: ["/card"] }) });
   const broad = await admin.cancelMatching({ ...search, text: "NaN" }, ann, { dryRun: true });
   assert.match(broad.warnings.join("\n"), /: 2, such as "name", "header"\..*\n.*: "orders", "billing"\./);
   for (const warning of broad.warnings) assert.match(warning, /will be cancelled/);
@@ -219,7 +220,11 @@ test("the commands share their filters, and refuse those that they would ignore"
   const ids = async (...args: string[]) =>
     objects((await inbox("waiting", "--json", ...args)).stdout).map((row) => row["messageId"]);
   const filter = ["--destination", "there", "--text", "owe NaN"];
-  const config = ["--config", file("config.mjs", 'export const redact = ["/card"];')];
+  const module = `import pg from ${JSON.stringify(import.meta.resolve("pg"))};
+    import { defineConsumer } from ${JSON.stringify(`${import.meta.dirname}/../../src/index.ts`)};
+    export default defineConsumer({ name: "shop", pool: (url) => new pg.Pool({ connectionString: url }),
+      schema: "${store.schema}", redact: ["/card"], routes: { orders: { handler() {} } } });`;
+  const config = ["--module", file("shop.mjs", module)];
   assert.match((await inbox("waiting", ...config)).stdout, /old.*reminder.*You owe NaN","card":"\*\*\*"/);
   assert.deepEqual(await ids("--text", "4111", ...config), []);
   assert.deepEqual(await ids("--until", "2020-01-02"), ["old"]);

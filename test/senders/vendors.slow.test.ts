@@ -33,6 +33,7 @@ import {
 } from "./events.ts";
 import { senderRoutes } from "./routes.ts";
 import { cases } from "./support.ts";
+import { hiding } from "../support/hiding.ts";
 
 const typesOf = (bookings: readonly string[]): string[] => bookings.map((one) => one.split(" ")[0]!);
 const post = (url: string, body: string, headers: Record<string, string> = {}): Request =>
@@ -320,7 +321,7 @@ test("Adyen's unsigned fields survive quarantine, are encrypted, redacted and er
   const store = await consumer.store();
   const [first, second] = await entries();
   const shown = async (redact?: string[]) =>
-    JSON.stringify(await createAdmin({ store, redact }).show(second!.id));
+    JSON.stringify(await createAdmin({ store: hiding(store, { redact }) }).show(second!.id));
   assert.match(await shown(), /TOKEN/);
   assert.doesNotMatch(await shown(["/merchantReference"]), /TOKEN/);
   const admin = createAdmin({ store });

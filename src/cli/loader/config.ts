@@ -1,17 +1,15 @@
 import { resolve } from "node:path";
-import type { RedactionOptions } from "../../operate/redact.ts";
+import { refuseStrayLists, type RedactionOptions } from "../../operate/redact.ts";
 import type { PayloadKeys } from "../../store/sealer.ts";
 import { importModule } from "./import-module.ts";
 import type { Io } from "../io.ts";
 import { UsageError } from "../exit-codes.ts";
 
-/** What the module of `--config`, or of INBOX_CONFIG, may export. */
+/** The keys and the hidden parts of a command's consumer. Without one, the keys that the module of `--config` exports. */
 export interface Config extends RedactionOptions {
   /** As given to `postgres(pool, { payloadKeys })`. */
   readonly payloadKeys?: PayloadKeys | undefined;
 }
-
-const names = ["payloadKeys", "redact", "redactHeaders"];
 
 /**
  * Loads settings from a module, so that keys can come from anywhere and are never on a command line. Throws a usage error for
@@ -23,26 +21,20 @@ export async function loadConfig(io: Io, path: string | undefined): Promise<Conf
   const isOwn = !file || (declared !== undefined && resolve(file) === resolve(declared.path));
   const config = isOwn ? {} : configIn(file, await importModule(file));
   if (declared === undefined) return config;
-  const { payloadKeys } = declared.definition;
+  const { payloadKeys, redact, redactHeaders } = declared.definition;
   if ((config.payloadKeys ?? payloadKeys) !== payloadKeys)
     throw new UsageError(`${file} contradicts ${declared.path}, which states the keys.`);
-  const { redact, redactHeaders } = declared.exports;
-  return { ...configIn(declared.path, { redact, redactHeaders }), ...config, payloadKeys };
+  return { payloadKeys, redact, redactHeaders };
 }
 
 function configIn(file: string, module: Readonly<Record<string, unknown>>): Config {
-  const given = Object.keys(module).filter((name) => names.includes(name));
-  if (given.length === 0) throw new UsageError(`${file} exports none of ${names.join(", ")}.`);
-  const { payloadKeys, redact, redactHeaders } = module;
+  refuseStrayLists(`the exports of ${file}`, module);
+  if (!("payloadKeys" in module)) throw new UsageError(`${file} does not export payloadKeys.`);
+  const { payloadKeys } = module;
   if (payloadKeys !== undefined && !isKeys(payloadKeys)) {
     throw new UsageError(`${file}: "payloadKeys" must have two functions, current() and byId(id).`);
   }
-  for (const [name, list] of Object.entries({ redact, redactHeaders })) {
-    if (list !== undefined && !(Array.isArray(list) && list.every((part) => typeof part === "string"))) {
-      throw new UsageError(`${file}: "${name}" must be a list of texts.`);
-    }
-  }
-  return Object.fromEntries(given.map((name) => [name, module[name]]));
+  return { payloadKeys };
 }
 
 const isKeys = (value: unknown): value is PayloadKeys =>

@@ -11,6 +11,7 @@ import type { ConsumerChanges, ConsumerDefinition } from "../../consumer/definit
 import type { OpenConsumer } from "../../consumer/open-consumer.ts";
 import type { Format } from "../../message/formats/format.ts";
 import { toFormat } from "../../message/formats/formats.ts";
+import { refuseStrayLists } from "../../operate/redact.ts";
 import { findDatabase, type OpenOptions, type Place } from "../database/database.ts";
 import { endPool } from "../database/load-driver.ts";
 import { UsageError } from "../exit-codes.ts";
@@ -40,6 +41,7 @@ export class DeclaredModule {
     this.exports = exports;
     this.definition = definitionOf(consumer);
     this.given = consumer;
+    refuseStrayLists(`the exports of ${path}`, exports, this.definition);
   }
 
   /** Returns the route of `--route`, or the only one. Throws a usage error. */

@@ -22,6 +22,7 @@ import { inTransaction } from "../../outbox/support.ts";
 import { testPool } from "../../support/postgres.ts";
 import { TestRoute } from "../../support/route.ts";
 import { resultOf } from "../../support/failed-call.ts";
+import { hiding } from "../../support/hiding.ts";
 
 const ann = { by: "ann", why: "<i>wrong</i> mails" };
 const redact = ["/card"];
@@ -71,7 +72,7 @@ async function openShop(t: TestContext, more: Partial<Parameters<typeof defineCo
     order,
     send: (id: string, rest = {}) => consumer.route("orders").process(order(id, rest)).catch(resultOf),
     keep: (id: string, rest = {}) => consumer.route("orders").accept(order(id, rest)),
-    reading: createAdmin({ store, redact }),
+    reading: createAdmin({ store: hiding(store, { redact }) }),
     inbox: (...args: readonly string[]) => runHere(args, { env: { DATABASE_URL: place.url } }),
     async page(path: string) {
       const { text, location } = await get(path);

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { z } from "zod";
 import { createAdmin } from "../../../src/operate/admin.ts";
 import { ann, codeOf, consumer, entryId, put, testStore } from "./support.ts";
+import { hiding } from "../../support/hiding.ts";
 
 test("a decision needs who decides, and why", async (t) => {
   const { store, admin } = await testStore(t);
@@ -64,7 +65,7 @@ test("ids that do not exist, and texts that PostgreSQL cannot hold, are answered
 
 test("a repair keeps the payload that arrived, and shows what changed", async (t) => {
   const { store } = await testStore(t);
-  const admin = createAdmin({ store, redact: ["/card"] });
+  const admin = createAdmin({ store: hiding(store, { redact: ["/card"] }) });
   await put(store, "m1", { payload: '{"amount":"12","card":"4111"}' });
   const id = await entryId(store, "m1");
   await admin.repair(id, { payload: '{"amount":12,"card":"4222"}' }, ann);

@@ -11,6 +11,7 @@ import { testOutbox, type TestOutbox } from "../../outbox/support.ts";
 import { effect, startRelay, until } from "../../relay/support.ts";
 import type { Scope } from "../../support/cleanup.ts";
 import { ann, codeOf } from "./support.ts";
+import { hiding } from "../../support/hiding.ts";
 
 interface Place extends TestOutbox {
   readonly admin: Admin;
@@ -226,7 +227,7 @@ test("encrypted payloads are shown to those who have the keys, stay encrypted af
   const [entry] = await open(1);
   assert.equal(entry!.payloadBytes, 27);
   assert.equal(entry!.error, 'no account "secret"');
-  const redacted = createAdmin({ store, redact: ["/card"] });
+  const redacted = createAdmin({ store: hiding(store, { redact: ["/card"] }) });
   const shown = await redacted.show(entry!.id);
   assert.deepEqual(shown!.body!.payload, { kind: "text", text: '{"card":"***"}', bytes: 27 });
   assert.deepEqual(shown!.body!.headers, { authorization: "***", trace: "t" });
