@@ -14,3 +14,9 @@ export const destinationRules: OptionRules<DeliveryOptions> = {
   afterRefusal: anyOf("wait", "go-on"),
   rateLimit: aRateLimit,
 };
+
+/** Lifts the limit of 23 hours for effects that may have arrived. It protects a provider's idempotency keys, and a broker or an inbox has none. */
+export const repeatableAnyTime = <Options extends DeliveryOptions>(options: Options): Options => ({
+  ...options,
+  retry: { ...options.retry, maxElapsedMs: options.retry?.maxElapsedMs ?? 3_650 * 86_400_000 },
+});
