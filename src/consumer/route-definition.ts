@@ -148,8 +148,8 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
    */
   readonly history?: string | undefined;
   /**
-   * The destination that gets an effect for each message that this route gives up on, or `{ destination, codes }`. The effect commits with the
-   * entry in quarantine. A message without a readable id gets none. See docs/advanced/dead-letters.md. Default: none.
+   * The destination that gets an effect for each message that this route gives up on, or `{ destination, codes, headers }`. The effect commits with the
+   * entry in quarantine. See docs/advanced/dead-letters.md. Default: none.
    */
   readonly deadLetters?: string | DeadLetters | undefined;
   /** A Standard Schema (Zod, Valibot, ArkType, …) for the payload's JSON. `message.data` is the result. Other payloads go to quarantine. */

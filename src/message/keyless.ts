@@ -6,4 +6,4 @@ const prefix = "(partition ";
 export const keyOfPartition = (partition: string): string => `${prefix}${partition})`;
 
 /** Whether a message came without a key, and has that of its partition. */
-export const hasPartitionKey = ({ key }: Message): boolean => key?.startsWith(prefix) === true;
+export const hasPartitionKey = ({ key }: Pick<Message, "key">): boolean => key?.startsWith(prefix) === true;

@@ -74,7 +74,8 @@ export function binaryEvent(
 export function brokerEvent(effect: Effect, options: SourceOption & PlainOption): BinaryEvent {
   if (options.plain !== true) return binaryEvent(effect, options);
   const headers = new Map(Object.entries(effect.headers));
-  if (headers.get("content-type") === "application/json") headers.delete("content-type");
+  if (headers.get("content-type") === "application/json" && !headers.has("dead-letter-code"))
+    headers.delete("content-type");
   return { attributes: new Map(), headers, contentType: undefined };
 }
 

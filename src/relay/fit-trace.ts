@@ -1,14 +1,7 @@
+import { traceHeaders } from "../message/trace-headers.ts";
 import { showValue } from "../util/show-value.ts";
 import { isSent, refused, type Answer, type Refused } from "./answer.ts";
 import type { Effect } from "./effect.ts";
-
-/** Trace headers, in the order in which they are left out. They may also be extensions of a CloudEvent. */
-const traceHeaders: readonly RegExp[] = [
-  "baggage|uberctx-.+|ot-baggage-.+",
-  "tracestate",
-  "b3|x-b3-.+|uber-trace-id|ot-tracer-.+|x-amzn-trace-id|x-cloud-trace-context|x-datadog-.+|sentry-trace",
-  "traceparent",
-].map((names) => new RegExp(`^(?:ce[-_]|cloudEvents[:_])?(?:${names})$`, "i"));
 
 type Answers = readonly (Answer | undefined)[];
 

@@ -3,7 +3,8 @@ import { createLog, namedLogger } from "../observe/log.ts";
 import { Poller } from "../queue/poller.ts";
 import { cuttableStore, type CuttableStore } from "../store/cuttable-store.ts";
 import { onRequest } from "../store/effects/requests.ts";
-import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { findSchemas } from "../store/many-schemas/find-schemas.ts";
+import { homeName, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { doesNotAnswer } from "../store/many-schemas/silent-schemas.ts";
 import type { Backlog } from "../store/queue/backlog.ts";
 import type { Store } from "../store/store.ts";
@@ -23,7 +24,13 @@ const scanMs = 2_000;
 const lastAnswersMs = 2_000;
 
 /** Sends the effects of many schemas. One poller finds those that have any. */
-export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores: SchemaStores): Relay {
+export function relaySchemas(limits: RelayLimits, options: RelayOptions, tenants: SchemaStores): Relay {
+  // The home schema has the dead letters of messages that belong to no other schema.
+  const stores: SchemaStores = {
+    ...tenants,
+    list: async () => [...(await tenants.list()), ...(await findSchemas(tenants.driver, homeName))],
+    has: async (schema) => schema === homeName || tenants.has(schema),
+  };
   const log = createLog(options.logger, stores.home.sealer.seals);
   const shared = Object.entries(options.destinations).map(([name, given]) => shareDestination(name, given));
   const destinations = Object.fromEntries(shared.map(({ name, destination }) => [name, destination]));

@@ -26,7 +26,8 @@ export interface KafkaDestinationOptions extends SourceOption, PlainOption, Deli
   readonly topic: string | ((effect: Effect) => string);
   /**
    * Returns the record's key, or `undefined` for none. It chooses the partition, and makes no effect wait for another. Effects with
-   * one `key` keep their order only if their records have one key too. If it throws, the effect goes to quarantine. Default: the effect's `key`.
+   * one `key` keep their order only if their records have one key too. If it throws, the effect goes to quarantine. Default: the effect's `key`,
+   * or for a dead letter its message's.
    */
   readonly key?: ((effect: Effect) => string | undefined) | undefined;
 }
@@ -105,7 +106,8 @@ function outgoingRecord(effect: Effect, topic: string, options: KafkaDestination
   for (const [name, value] of event.attributes) headers.push([`ce_${name}`, value]);
   if (event.contentType !== undefined) headers.push(["content-type", event.contentType]);
   const { payload } = effect;
-  const keyText = (options.key ? options.key(effect) : effect.key) ?? null;
+  const keyText =
+    (options.key ? options.key(effect) : (effect.key ?? effect.headers["dead-letter-key"])) ?? null;
   if (keyText !== null && typeof keyText !== "string")
     throw new InboxError("invalid-effect", "key must return a string or undefined.");
   const key = keyText === null ? null : Buffer.from(keyText);

@@ -44,7 +44,7 @@ export interface RabbitmqDestinationOptions extends SourceOption, PlainOption, D
   readonly mandatory?: boolean | undefined;
   /**
    * AMQP properties, or a function that returns them for each effect: `correlationId`, `replyTo`, `priority`, `expiration` in
-   * milliseconds, `appId`, `contentEncoding` and `messageId`. Default: none.
+   * milliseconds, `appId`, `contentEncoding` and `messageId`. Default: none, but a dead letter keeps its message's `correlationId` and `replyTo`.
    *
    * @remarks
    * If the function throws or returns a wrong value, the effect goes to quarantine.

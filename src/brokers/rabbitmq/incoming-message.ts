@@ -25,6 +25,13 @@ export function amqpMessage({ fields, properties, content: body }: AmqplibMessag
   return { tag, redelivered, exchange, routingKey, properties: properties as Record<string, unknown>, body };
 }
 
+/** The dead letter of a message needs these properties. They become headers, because the inbox stores no properties. */
+const keptProperties = [
+  ["contentType", "amqp-content-type"],
+  ["correlationId", "amqp-correlation-id"],
+  ["replyTo", "amqp-reply-to"],
+] as const;
+
 /** Describes a message of the broker for the formats. */
 export function rawDelivery(
   message: AmqpMessage,
@@ -32,7 +39,9 @@ export function rawDelivery(
   warn: (text: string, cause: unknown) => void,
 ): RawDelivery {
   const { properties, body, routingKey } = message;
-  const headers = withFormerRoutingKeys(properties["headers"]);
+  let headers = withFormerRoutingKeys(properties["headers"]);
+  for (const [name, header] of keptProperties)
+    if (properties[name] !== undefined) headers = { ...(headers as object), [header]: properties[name] };
   return {
     body,
     properties,

@@ -51,6 +51,7 @@ export function outgoingMessage(
     ...[...attributes].map(([name, value]) => [`cloudEvents:${name}`, value] as const),
   ];
   checkHeaders(headers);
+  const replyTo = ifShort(own.get("dead-letter-amqp-reply-to"));
   return {
     ...properties,
     exchange,
@@ -59,8 +60,11 @@ export function outgoingMessage(
     mandatory: mandatory || exchange === "",
     body: payload === null ? Buffer.alloc(0) : asBuffer(payload),
     messageId: properties.messageId ?? (options.plain ? undefined : wireId(effect, isShort)),
-    contentType: contentType !== undefined && isShort(contentType) ? contentType : undefined,
-    type: type !== undefined && isShort(type) ? type : undefined,
+    contentType: ifShort(contentType),
+    type: ifShort(type),
+    correlationId: properties.correlationId ?? ifShort(own.get("dead-letter-amqp-correlation-id")),
+    // The broker ends the channel of a publisher that uses this name without consuming from it.
+    replyTo: properties.replyTo ?? (replyTo === "amq.rabbitmq.reply-to" ? undefined : replyTo),
     timestamp: time === undefined || time.getTime() < 0 ? undefined : Math.floor(time.getTime() / 1_000),
     headers: Object.fromEntries(headers),
   };
@@ -79,6 +83,7 @@ export function headerFrameBytes(message: OutgoingMessage): number {
 }
 
 const isShort = (text: string): boolean => !isLongerThan(text, mostShortBytes);
+const ifShort = (text: string | undefined): string | undefined => (isShort(text ?? "") ? text : undefined);
 
 function checkShort(what: string, text: unknown): void {
   if (typeof text === "string" && isShort(text)) return;

@@ -27,6 +27,8 @@ export interface SizedEntry {
 // The largest message of any queue. Many queues have a lower limit, and refuse larger ones themselves.
 const mostBytes = 1_048_576;
 const mostAttributes = 10;
+// Without these, a dead letter has at most ten attributes of its own.
+const notInLetters = ["ce-time", "dead-letter-amqp-correlation-id", "dead-letter-amqp-reply-to"];
 const attributeName = /^(?!aws\.|amazon\.)(?!\.)(?!.*\.\.)[a-z0-9_.-]{1,256}(?<!\.)$/i;
 const groupName = /^[\x21-\x7e]{1,128}$/;
 // Characters that XML 1.0 cannot represent.
@@ -71,6 +73,7 @@ function attributesOf(effect: Effect, { plain }: PlainOption): ReadonlyMap<strin
   for (const [name, value] of headers) if (attributeName.test(name)) add(name, value);
   for (const [name, value] of attributes) add(`ce-${name}`, encodedAttribute(name, value));
   if (contentType !== undefined) add("content-type", contentType);
+  if (texts.has("dead-letter-code")) for (const name of notInLetters) texts.delete(name);
   if (texts.size <= mostAttributes) return texts;
   const names = showValue([...texts.keys()].join(", "));
   throw cannotSend(

@@ -1,49 +1,56 @@
-import { withoutCredentials } from "../../message/credential-headers.ts";
-import { needsDecisionHeader } from "../../message/needs-decision.ts";
-import { showValue } from "../../util/show-value.ts";
-import { requestHeader } from "../../message/stored-webhook.ts";
-import { checkEffect } from "../../outbox/check-effect.ts";
-import type { DeadLetter } from "../../store/quarantine/request-letter.ts";
+import { checkContent, checkIdentity, storableKey } from "../../message/check-message.ts";
+import { looksSecret } from "../../message/credential-headers.ts";
+import { readJson } from "../../message/json-document.ts";
 import { hasPartitionKey } from "../../message/keyless.ts";
-import type { Item } from "../item.ts";
+import { needsDecisionHeader } from "../../message/needs-decision.ts";
+import { propertyText } from "../../message/property.ts";
+import { traceHeaders } from "../../message/trace-headers.ts";
+import { checkEffect } from "../../outbox/check-effect.ts";
+import type { QuarantineInsert } from "../../store/quarantine/quarantine-message.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { classifyError } from "./classify-error.ts";
 
-const codeHeader = "dead-letter-code";
-
-/** A stored webhook's URL may hold a token. With its signature, the letter's receiver could send the webhook again. */
-const isSecret = (header: string): boolean =>
-  header === requestHeader || /signature|hmac|^set-cookie$/i.test(header);
-
-/** Returns the letter that a message's route wants for an entry in quarantine, if any. */
-export function deadLetterOf({ settings }: LaneContext, item: Item, code: string): DeadLetter | undefined {
-  const { destination, codes } = settings.route.deadLetters ?? {};
-  const { message, digest, tenant, producer, id } = item;
-  if (destination === undefined || codes?.includes(code) !== true) return undefined;
+/** Adds the letter that a route wants for an entry. The letter takes only parts that are valid, so no message can fail it. */
+export function withLetter(context: LaneContext, entry: QuarantineInsert): QuarantineInsert {
+  const { destination, codes } = context.settings.route.deadLetters ?? {};
+  const { identity, headers: given, payload } = entry;
   // A letter that fails in another route must not start a loop. A replay's message only waits for a decision.
-  if (codeHeader in message.headers || needsDecisionHeader in message.headers) return undefined;
-  return {
-    effectOf(entry) {
-      const headers = {
-        ...Object.fromEntries(
-          Object.entries(withoutCredentials(message.headers)).filter(([name]) => !isSecret(name)),
-        ),
-        [codeHeader]: code,
-        "dead-letter-entry": entry,
-        "dead-letter-id": id,
-        "dead-letter-producer": producer,
-        ...(message.key !== undefined && !hasPartitionKey(message) && { "dead-letter-key": message.key }),
-      };
-      // An erasure finds a message's effects by its digest. The zero keeps this id apart from those that a handler's effects get.
-      const name = { destination, tenant, id: `${digest}-0${entry}` };
-      // It has no key. In the same consumer, it would otherwise wait behind the message that it reports.
-      const letter = { ...name, type: message.type, payload: message.bytes, headers };
-      return checkEffect(settings.outbox.producer, letter, undefined);
-    },
-    isPassing: (error) => ["conflict", "environment"].includes(classifyError(error)),
-    onLost: (entry, error) =>
-      settings.log.error(
-        `The message ${showValue(id)} goes to quarantine as entry ${entry}, but without a dead letter: ${settings.log.textOf(error)}`,
-      ),
+  if (destination === undefined || "dead-letter-code" in given || needsDecisionHeader in given) return entry;
+  const [tenant, producer, id] = ["tenant", "producer", "id"].map((part) => {
+    const text = propertyText(identity ?? entry.rawIdentity, part);
+    return checkIdentity({ producer: "any", id: "any", [part]: text }) === undefined ? text : undefined;
+  });
+  const type = checkContent({ payload, type: entry.type }) === undefined ? entry.type : undefined;
+  const key = hasPartitionKey(entry) ? undefined : storableKey(entry.key);
+  const headers = carriedHeaders(context, entry);
+  const letter: QuarantineInsert["letter"] = (number, code) => {
+    if (!codes!.includes(code)) return undefined;
+    for (const [name, value] of Object.entries({ code, entry: number, id, producer, key }))
+      if (value !== undefined) headers.set(`dead-letter-${name}`, value);
+    // An erasure finds a message's effects by its digest. The zero keeps this id apart from those that a handler's effects get.
+    const name = { destination, tenant, id: `${identity?.digest ?? entry.fingerprint.digest}-0${number}` };
+    // It has no key. In the same consumer, it would otherwise wait behind the message that it reports.
+    const effect = { ...name, type, payload, headers: Object.fromEntries(headers) };
+    return checkEffect(context.settings.outbox.producer, effect, undefined);
   };
+  return { ...entry, letter };
+}
+
+/** Returns the headers that a letter takes from its message. A secret one travels only if the route lists it. */
+function carriedHeaders({ store, settings }: LaneContext, entry: QuarantineInsert): Map<string, string> {
+  const { headers: listed, decodes } = settings.route.deadLetters!;
+  const hidden = store.hidden?.redactHeaders?.map((name) => name.toLowerCase()) ?? [];
+  const carried = new Map<string, string>();
+  let stated = "";
+  for (const [name, value] of Object.entries(entry.headers)) {
+    const lower = name.toLowerCase();
+    if (!listed.includes(lower) && (looksSecret(name) || hidden.includes(lower))) continue;
+    if (lower === "content-type" || (name === "amqp-content-type" && stated === "")) stated = value;
+    else if (/^amqp-(?:correlation-id|reply-to)$/.test(name)) carried.set(`dead-letter-${name}`, value);
+    else if (listed.includes(lower) || traceHeaders.some((kind) => kind.test(name))) carried.set(name, value);
+  }
+  // The stated type may be that of a form or an envelope from which a format has taken the payload. A sender may also be wrong.
+  const isJson = typeof readJson(entry.payload) !== "string";
+  const isWrong = decodes || (isJson ? /urlencoded|multipart|cloudevents|xml/i : /[/+]json\b/i).test(stated);
+  if (!isWrong && /^[ -~]{1,255}$/.test(stated)) return carried.set("content-type", stated);
+  return isJson ? carried.set("content-type", "application/json") : carried;
 }

@@ -13,6 +13,8 @@ export interface Failure {
   readonly loneRateLimits?: number;
   /** Whether it has kept timing out, or getting 429, for all of `maxElapsedMs`. */
   readonly isOutOfTime?: boolean;
+  /** Whether it could not go to quarantine with its dead letter. It waits for that without a limit. */
+  readonly awaitsLetter?: boolean;
   /** Whether trying again cannot help. */
   readonly permanent: boolean;
   /** The wait that the handler asked for with `retryIn`, in milliseconds. */
@@ -39,6 +41,13 @@ export const isRefusal = (error: unknown): error is Refused => error instanceof 
 
 /** The error of reading a secret that a stored webhook lacks. It does not mean that the handler is broken. */
 export class SecretNotStored extends Error {}
+
+/** The database answers, but has refused an entry in quarantine together with its dead letter. */
+export class LetterRefused extends Error {
+  constructor(cause: unknown) {
+    super("The message cannot go to quarantine until the database stores its dead letter", { cause });
+  }
+}
 
 /** Says why an attempt has failed, for `waitAfter`. */
 export function causeOf({ code, counts }: { readonly code: string; readonly counts: boolean }): Cause {

@@ -32,7 +32,7 @@ export async function putOff(
   const counts = failure.counts && pending?.run?.excuses("failure") !== true;
   const cause = causeOf({ code, counts });
   const deferrals = pending?.deferrals ?? 0;
-  const run = park || code === "payload-key-missing" ? undefined : pending?.run;
+  const run = park || code === "payload-key-missing" || code === "crashed" ? undefined : pending?.run;
   const verdict = run?.judge({
     cause,
     deferrals,
@@ -63,7 +63,8 @@ export async function putOff(
       const counted = { attempts, elapsedMs, isRetried, deferrals: columns.deferrals };
       const inLine = { limits: verdict, isOvertaken: !counts && columns.overtakenAs !== undefined };
       const wait = waitAfter(policies, { work, cause, askedMs: afterMs, ...counted, ...inLine });
-      return wait === "quarantine" ? undefined : wait;
+      if (wait !== "quarantine") return wait;
+      return failure.awaitsLetter === true ? retry.uncounted.maxDelayMs : undefined;
     },
   });
   if (answer.kind !== "late" && (park || answer.kind === "gone")) leaveFollowers(context, item);

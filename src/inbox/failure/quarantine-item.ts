@@ -1,7 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import type { RejectedMessage } from "../../message/message.ts";
-import { noteRequests } from "../../store/effects/requests.ts";
 import { quarantineMessage } from "../../store/quarantine/quarantine-message.ts";
 import type { Item } from "../item.ts";
 import { leaveFollowers, parksKey } from "../key-order.ts";
@@ -9,9 +8,13 @@ import type { LaneContext } from "../lane-context.ts";
 import type { Processed } from "../../message/outcome.ts";
 import type { Quarantining, Recorded } from "../path/steps.ts";
 import { storedMessage } from "../stored-message.ts";
-import { deadLetterOf } from "./dead-letter.ts";
+import { isStoreAway } from "./classify-error.ts";
+import { withLetter } from "./dead-letter.ts";
+import { isRefusal, LetterRefused } from "./failure.ts";
 import { keepReceived } from "./quarantine-received.ts";
 import { storedError } from "./stored-error.ts";
+
+const untilLetter = { counts: false, permanent: false, afterMs: undefined, awaitsLetter: true };
 
 /** Stores a message in quarantine. Rejects if the store does. */
 export async function quarantineItem(context: LaneContext, verdict: Quarantining): Promise<Recorded> {
@@ -20,8 +23,7 @@ export async function quarantineItem(context: LaneContext, verdict: Quarantining
   const { pending } = item;
   const doubt = code === "payload-conflict" ? "conflict" : code === "late" ? "late" : undefined;
   const blocking = doubt === undefined && parksKey(context, item);
-  const letter = deadLetterOf(context, item, code);
-  const outcome = await quarantineMessage(context.store, context.name, {
+  const entry = withLetter(context, {
     ...storedMessage(item),
     identity: item,
     rawIdentity: undefined,
@@ -31,9 +33,20 @@ export async function quarantineItem(context: LaneContext, verdict: Quarantining
     position: item.position,
     pending: pending && { lease: pending.grant, position: pending.position },
     blocking,
-    letter,
   });
-  if (letter !== undefined) noteRequests(context.store.schema, [context.settings.route.deadLetters!]);
+  const outcome = await quarantineMessage(context.store, context.name, entry).catch((cause: unknown) => {
+    // The waiting queue would take a new message in doubt for a duplicate.
+    if (entry.letter === undefined || isStoreAway(cause) || (doubt && !pending)) throw cause;
+    const { log } = context.settings;
+    log.repeated("error", "letter", `The database has refused a dead letter: ${log.textOf(cause)}`);
+    return new LetterRefused(cause);
+  });
+  if (outcome instanceof LetterRefused) {
+    // The message waits as in an outage: it backs off, keeps its place in its key, and shows as failing. A handler's no stays a no.
+    const failure = { error: isRefusal(error) ? error : outcome, code, ...untilLetter };
+    const waitsIn = context.keeper === undefined ? "caller" : "queue";
+    return { step: { trouble: "failure", batch, failure, waitsIn, isOver: false } };
+  }
   if (outcome === "gone") return { endings: [{ item, staysIn: "queue" }] };
   if (outcome === "copy-waits")
     return { endings: [{ item, processed: { outcome: "stored", settle: "ack" } }] };

@@ -6,7 +6,9 @@ import { storedOrigin } from "../../message/origin.ts";
 import { firstDelay } from "../../queue/retry.ts";
 import { quarantineMessage, type QuarantineInsert } from "../../store/quarantine/quarantine-message.ts";
 import { announce } from "../report/announce.ts";
-import { asError } from "./classify-error.ts";
+import { asError, isStoreAway } from "./classify-error.ts";
+import { withLetter } from "./dead-letter.ts";
+import { LetterRefused } from "./failure.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Processed } from "../../message/outcome.ts";
 
@@ -26,20 +28,21 @@ export async function quarantineReceived(
 
 /** `quarantineReceived` without a log line. */
 export async function keepReceived(
-  { store, name, settings }: LaneContext,
+  context: LaneContext,
   received: RejectedMessage,
   source: string,
 ): Promise<Processed<never>> {
+  const { store, name, settings } = context;
   const { code, text } = received.rejected;
   try {
-    await quarantineMessage(store, name, receivedInsert(received, source));
+    await quarantineMessage(store, name, withLetter(context, receivedInsert(received, source)));
     return { outcome: "rejected", settle: "ack", error: new InboxError(code, text), attempts: 0 };
   } catch (error) {
     return {
       outcome: "failed",
       settle: "retry",
       retryAfterMs: firstDelay(settings.retry),
-      error: asError(error),
+      error: settings.route.deadLetters && !isStoreAway(error) ? new LetterRefused(error) : asError(error),
     };
   }
 }

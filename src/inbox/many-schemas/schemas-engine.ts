@@ -74,19 +74,14 @@ export function schemasEngine(
 
   function detourOf(name: string, { store = stores.home, handler = stray }: DetourParts = {}): RouteEngine {
     // A detour only passes messages on. The engine of their schema ignores them, or keeps their history.
-    const route = {
-      ...options.route,
-      handler,
-      ignore: undefined,
-      historyMs: undefined,
-      deadLetters: undefined,
-    };
+    const route = { ...options.route, handler, ignore: undefined, historyMs: undefined };
+    const outbox = { producer: home.context.settings.outbox.producer };
     const own = { consumer: name, store, route, handler, protect: idempotent(), lanes: 1, [tuning]: limits };
     // Its handler waits for the handlers of the schema. With less time, it would give them one message after another.
     const patience = { handlerTimeoutMs: longestHandlerMs, maxTransactionMs: longHandOverMs };
     const handingOver: CreateWorker = (parts) =>
       createWorker({ ...parts, context: { ...parts.context, store: forHandOvers(parts.context.store) } });
-    const all = { ...own, ...patience, fingerprint, retry, retention, logger };
+    const all = { ...own, ...patience, outbox, fingerprint, retry, retention, logger };
     return make(all, { role: "detour", createWorker: handingOver }).engine;
   }
 

@@ -3,6 +3,14 @@ import type { EffectCheck } from "../handlers/handler-outbox.ts";
 import type { RouteWatch } from "../report/route-watch.ts";
 import type { Message } from "../../message/message.ts";
 
+/** A route's option `deadLetters`. `headers` are in lower case. `decodes`: the route's format decodes bodies. */
+export interface RouteLetters {
+  readonly destination: string;
+  readonly codes: readonly string[];
+  readonly headers: readonly string[];
+  readonly decodes: boolean;
+}
+
 /** The route that an engine serves. */
 export interface DeclaredRoute {
   readonly name: string;
@@ -25,7 +33,7 @@ export interface DeclaredRoute {
   /** How long it keeps its history, in milliseconds. `undefined`: it keeps none. */
   readonly historyMs?: number | undefined;
   /** Where it reports new entries in quarantine, and for which codes. */
-  readonly deadLetters?: { readonly destination: string; readonly codes: readonly string[] } | undefined;
+  readonly deadLetters?: RouteLetters | undefined;
   /** Its handler before anything wraps it. A `byType` tells which types it ignores. */
   readonly handler: object;
   /** Knows all routes of the consumer. */

@@ -1,4 +1,7 @@
 import { transaction, undone, type Connection, type StoreCore, type StoreFacts } from "../connection.ts";
+import type { NewEffect } from "../effects/effect.ts";
+import { noteRequests } from "../effects/requests.ts";
+import { sendStatement } from "../effects/send.ts";
 import { errorShape } from "../error-shape.ts";
 import type { Claim } from "../ledger/claim.ts";
 import { reserve, type Reserved } from "../ledger/reserve.ts";
@@ -11,7 +14,6 @@ import type { InHand, StoredMessage } from "../queue/stored-message.ts";
 import { holdCopies } from "../queue/webhook-copies.ts";
 import { errorLimit, safeJson, safeText } from "../safe-text.ts";
 import type { ConsumerName } from "../store.ts";
-import { requestLetter, type DeadLetter } from "./request-letter.ts";
 
 /** A message on its way to quarantine. Everything in it is hostile: any length, any character. */
 export interface QuarantineInsert extends Pick<
@@ -40,8 +42,8 @@ export interface QuarantineInsert extends Pick<
   readonly deliveryFingerprint?: string | undefined;
   /** The entry of a delivery that was read again, and when that first failed. */
   readonly previous?: Pick<Earlier, "id" | "failedAt"> | undefined;
-  /** Requested if the entry is new, and has this `code`. */
-  readonly letter?: DeadLetter | undefined;
+  /** Returns the dead letter of a new entry, if it gets one. Both commit together. */
+  readonly letter?: ((entry: string, code: string) => NewEffect | undefined) | undefined;
 }
 
 /** A waiting message that the transaction has locked without a lease, and whose payload it has not read. */
@@ -144,7 +146,7 @@ export async function quarantineMessage(
 
 /** Encrypts a message, and returns the work of the transaction that quarantines it. */
 export async function quarantining(
-  { sealer }: StoreFacts,
+  { schema, sealer }: StoreFacts,
   name: ConsumerName,
   entry: QuarantineInsert,
 ): Promise<
@@ -195,8 +197,12 @@ export async function quarantining(
     const values = [position, consumer, ...who, ...what, ...why, previous?.id, previous?.failedAt];
     const [written] = await connection.rows<Written>(insertReasonSql, [...values, entry.deliveryFingerprint]);
     const { place, id, deliveries } = written!;
-    if (letter !== undefined && deliveries === 1 && code === entry.code)
-      await requestLetter(connection, ofLetter, { letter, entry: id });
+    const effect = deliveries === 1 ? letter?.(id, code) : undefined;
+    if (effect !== undefined) {
+      const send = await sendStatement({ schema, sealer: ofLetter }, undefined, [effect], false);
+      await connection.rows(send.text, send.values);
+      noteRequests(schema, [effect]);
+    }
     if (place !== position) {
       void connection.rows(mergeSql, [position, place, identity?.digest, holdsKey]);
     } else if (body !== undefined && !isCopy) {

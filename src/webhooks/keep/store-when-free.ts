@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasWaitedInVain } from "../../inbox/failure/classify-error.ts";
+import { LetterRefused } from "../../inbox/failure/failure.ts";
 import type { RouteEngine } from "../../inbox/engine.ts";
 import type { Processed } from "../../message/outcome.ts";
 import type { Received } from "../../message/message.ts";
@@ -10,6 +11,10 @@ import { storeWebhooks } from "./store-webhooks.ts";
 
 const delays: Delays = { delayMs: 100, factor: 1.5, maxDelayMs: 10_000, jitter: 0.2 };
 const longestMs = 3_600_000;
+
+/** A webhook without an id cannot wait in the queue, so it also waits here while the database refuses its dead letter. */
+const isHeldUp = ({ outcome, error }: Processed): boolean =>
+  outcome === "busy" || error instanceof LetterRefused;
 
 /**
  * Stores the webhooks of a route that found their id, a table or all connections held by others. Nothing says that the
@@ -32,7 +37,7 @@ export class StoreWhenFree {
 
   /** Whether to go on after this try to store a webhook. */
   takes(tried: Processed): boolean {
-    return tried.outcome === "busy" || hasWaitedInVain(tried.error);
+    return isHeldUp(tried) || hasWaitedInVain(tried.error);
   }
 
   /** Resolves with the outcome of the last try. */
@@ -43,7 +48,7 @@ export class StoreWhenFree {
     try {
       for (let tries = 1; ; tries++) {
         if (hasWaitedInVain(tried.error)) tried = await this.#whenConnected(one, tried, endAt);
-        if (tried.outcome !== "busy" || performance.now() >= endAt) return tried;
+        if (!isHeldUp(tried) || performance.now() >= endAt) return tried;
         await sleep(delayAfter(delays, tries, Math.random));
         tried = await this.#try(one);
       }

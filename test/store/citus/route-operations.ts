@@ -1,6 +1,5 @@
-import { ignore, PermanentError } from "../../../src/errors.ts";
+import { PermanentError } from "../../../src/errors.ts";
 import { checkEffect } from "../../../src/outbox/check-effect.ts";
-import type { DeadLetter } from "../../../src/store/quarantine/request-letter.ts";
 import { groupHistory } from "../../../src/store/quarantine/group-history.ts";
 import { listStrays } from "../../../src/store/doctor/strays.ts";
 import type { QueueStatus } from "../../../src/store/queue/queue-status.ts";
@@ -40,18 +39,9 @@ export const routeOperations: Operations = {
     return (await admin.giveUp({ consumer }, { by: "ann", why: "a test" }, { atMost: 1 })).quarantined;
   },
   "quarantine a message with a dead letter": async ({ store, column }) => {
-    const letter: DeadLetter = {
-      effectOf: (id) => checkEffect("lettered", { destination: "dead", id, json: {} }, undefined),
-      isPassing: () => false,
-      onLost: ignore,
-    };
+    const letter = (id: string) => checkEffect("lettered", { destination: "dead", id, json: {} }, undefined);
     const name = { consumer: "lettered", handlerVersion: "1" };
     await quarantineMessage(store, name, { ...entryOf(stored("with-letter")), letter });
-    const lost = {
-      ...letter,
-      effectOf: () => checkEffect("lettered", { destination: "" } as never, undefined),
-    };
-    await quarantineMessage(store, name, { ...entryOf(stored("without-letter")), letter: lost });
     return column("select count(*)::int from waiting where queue = '>dead'");
   },
   "take the messages of one source": async ({ inboxWith, admin, store }) => {

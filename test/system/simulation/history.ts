@@ -145,6 +145,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       sentHistory: false,
       sendsWebhooks: false,
       deadLetters: false,
+      letterHeaders: false,
       keylessInParallel: false,
       keepsNothing: false,
       readsPageToken: false,

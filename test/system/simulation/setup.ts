@@ -79,6 +79,8 @@ export interface Setup {
   readonly sentHistory?: boolean;
   /** Whether the routes send dead letters. */
   readonly deadLetters?: boolean;
+  /** Whether those letters also have a header that the route names. */
+  readonly letterHeaders?: boolean;
   /** Whether its routes have `keyless: "parallel"`. Messages with a key must keep their order then too. */
   readonly keylessInParallel?: boolean;
   /** Whether calls of `runDue` take the place of its workers and its relay. */
@@ -189,6 +191,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     sentHistory: chance("sentHistory", 0.6) && !forgets,
     keylessInParallel: isNewest && chance("keylessInParallel", 0.5),
     deadLetters: chance("deadLetters", 0.6) && !forgets,
+    letterHeaders: isNewest && chance("letterHeaders", 0.5),
     scheduled,
     newInstances: chance("newInstances", 0.6) && scheduled,
     maxElapsedMs: chance("maxElapsedMs", 0.2) ? 500 : undefined,

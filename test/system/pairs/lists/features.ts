@@ -75,6 +75,11 @@ export const features = {
       since: "0.12.0",
       ownCases: ["stripe,repair,erasure", "source,many-schemas,payload-keys,repair"],
     },
+    "letter-headers": {
+      route: { deadLetters: { destination: "dead", headers: ["Stripe-Signature"] } },
+      since: "0.13.0",
+      ownCases: ["stripe,payload-keys,repair"],
+    },
   },
   wire: {
     "usual-wire": {},

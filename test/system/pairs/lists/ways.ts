@@ -224,7 +224,13 @@ export const ways = {
     excludes: {
       ...apart("the work cannot answer, delay or ignore", "body", "refuses", "delays", "ignores"),
       ...apart("these options are for the route's handler", "decode-json-values", "history-apply"),
-      ...apart("the route keeps nothing of work that fails", "repair", "give-up", "dead-letters"),
+      ...apart(
+        "the route keeps nothing of work that fails",
+        "repair",
+        "give-up",
+        "dead-letters",
+        "letter-headers",
+      ),
       idempotent: "there is no id to claim",
       joined: "the work cannot use a joined client",
       "rename-consumer": "the recipe wraps the route's handler",

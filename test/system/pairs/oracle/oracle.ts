@@ -253,7 +253,7 @@ export class Oracle {
       for (const { promise, detail, about, passers } of rule(this.#world, bookings))
         this.fail(promise, detail, about, passers);
     if (this.#world.has("sent-history", "resend")) await checkSentHistory(this.#world);
-    if (this.#world.has("dead-letters")) await this.#checkDeadLetters();
+    if (this.#world.has("dead-letters", "letter-headers")) await this.#checkDeadLetters();
     if (!this.#world.has("history")) return;
     for (const schema of this.#world.schemas) {
       const twice = `select message_id as id from ${schema}.inbox_history group by consumer, source, message_id, fingerprint having count(*) > 1`;

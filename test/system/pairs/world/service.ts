@@ -105,7 +105,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
         },
         ...(world.has("renewal") && { customers: customerWebhooks(world.journal) }),
       }),
-      ...(world.has("dead-letters") && { dead: () => sent() }),
+      ...(world.has("dead-letters", "letter-headers") && { dead: () => sent() }),
     },
   });
 }

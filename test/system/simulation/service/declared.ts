@@ -82,7 +82,9 @@ function routeOf(materials: Materials, way: Way): Route {
     ...(setup.ignoresCopies && { ignore: (message) => "shape" in (message.json() as object) }),
     ...historyOf(setup),
     ...(setup.decodesJson === true && { decodeJsonValues: true }),
-    ...(setup.deadLetters === true && { deadLetters: "dead" }),
+    ...(setup.deadLetters === true && {
+      deadLetters: setup.letterHeaders === true ? { destination: "dead", headers: ["User-Agent"] } : "dead",
+    }),
     ...(setup.keylessInParallel === true && { keyless: "parallel" }),
     transactions: setup.transactions,
     ...parts,
