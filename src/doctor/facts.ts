@@ -14,6 +14,7 @@ import {
 } from "../store/doctor/server-facts.ts";
 import { listStrays } from "../store/doctor/strays.ts";
 import { tableFaults } from "../store/doctor/table-faults.ts";
+import { listUnserved } from "../store/effects/producers.ts";
 import { destinationHistories } from "../store/history/destination-history.ts";
 import { listPausedParts } from "../store/queue/part-pauses.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
@@ -64,6 +65,7 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     queues,
     strays: await rowsOf((from) => listStrays(from, queues)),
     stuck: await rowsOf((from) => findStuck(from, stuckAfterMs)),
+    unserved: await rowsOf(listUnserved),
     missingKeys: await rowsOf(missingKeys),
     missingTypes: await rowsOf(missingTypes),
     consumers: await rowsOf(consumerStates),

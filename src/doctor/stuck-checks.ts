@@ -1,10 +1,11 @@
-import { shellWord, showValue } from "../util/show-value.ts";
+import { shellWord, showList, showValue } from "../util/show-value.ts";
 import { detourIn } from "../store/many-schemas/detour-name.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import type { Unrouted } from "../store/queue/unrouted.ts";
 import type { ConsumerState } from "../store/consumer-states.ts";
 import type { MissingType } from "../store/doctor/missing-types.ts";
 import type { Stray } from "../store/doctor/strays.ts";
+import type { Unserved } from "../store/effects/producers.ts";
 import type { LastRun } from "../store/replay/last-runs.ts";
 import type { SourceRow } from "../store/sources/list-sources.ts";
 import { countStuck, isOnlyRecipients, type Stuck } from "../store/stuck/stuck.ts";
@@ -14,6 +15,7 @@ import { missingTypeProblem } from "./missing-type-problem.ts";
 import { stalledSources } from "./stalled-sources.ts";
 import { commandsFor, isOfOpenReplay, unfinishedReplays, waitsForReplay } from "./unfinished-replays.ts";
 import { strayProblem, unroutedProblem, withoutRoutesAdvice } from "./unrouted-problem.ts";
+import { unservedProblem } from "./unserved-problem.ts";
 
 export interface StuckFacts {
   readonly stuck: readonly Stuck[];
@@ -26,6 +28,8 @@ export interface StuckFacts {
   readonly missingTypes?: readonly MissingType[];
   /** With these, a name that no route has is reported at once, also in quarantine and if no process runs. */
   readonly strays?: readonly Stray[];
+  /** With these, a producer without a relay is reported at once, also if its effects are not due. */
+  readonly unserved?: readonly Unserved[];
 }
 
 const checkSchedule = "If a schedule calls runDue, check that it still does, and as often as everyMs says.";
@@ -102,16 +106,32 @@ export const stuckChecks = {
   },
 
   /** Effects wait, but no relay or scheduled call sends them. */
-  "relay-stopped": ({ stuck }) =>
-    ifAny(
-      partsOf(stuck.filter((one) => one.cause === "no-process" && one.consumer === undefined)),
-      (list) => ({
-        problem: `No relay sends to ${list}.`,
-        why: "These effects were requested, and wait until a relay sends them.",
-        fix:
-          "Start the consumer that declares the destination, or your separate relay. If it is running, add the destination to its destinations. " +
-          checkSchedule,
-      }),
+  "relay-stopped": ({ stuck, unserved = [] }) => {
+    const rows = stuck.filter(
+      ({ cause, consumer, producer }) =>
+        cause === "no-process" && consumer === undefined && producer === undefined,
+    );
+    const producers = unserved.flatMap((one) =>
+      rows.some(({ destination }) => destination === one.destination) ? showValue(one.producer) : [],
+    );
+    return ifAny(partsOf(rows), (list) => ({
+      problem: `No relay sends to ${list}.`,
+      why: "These effects were requested, and wait until a relay of their producer sends them.",
+      fix:
+        `Start the consumer that has requested them${producers.length > 0 ? ` (${showList([...new Set(producers)])})` : ""}, or its separate relay. ` +
+        `If it is running, add the destination to its destinations. ${checkSchedule}`,
+    }));
+  },
+
+  /** Effects of a producer wait, and only the relays of other producers have their destination. Run that producer's relay. */
+  "producer-unserved": ({ stuck, unserved }) =>
+    unservedProblem(
+      unserved ??
+        stuck.flatMap(({ cause, destination, producer }) =>
+          cause === "no-process" && producer !== undefined
+            ? { destination: destination!, producer, isShared: true }
+            : [],
+        ),
     ),
 
   /**

@@ -16,3 +16,6 @@ export function descentOf(consumer: string): Descent | undefined {
     isCorrection: correction !== undefined,
   };
 }
+
+/** The name that a consumer or producer shares with its other versions and its corrections. */
+export const familyOf = (name: string): string => descentOf(name)?.name ?? name;

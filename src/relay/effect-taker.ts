@@ -3,6 +3,7 @@ import type { Take } from "../queue/next-step.ts";
 import type { RetryGate } from "../queue/retry-gate.ts";
 import { foundNothing, type Found } from "../queue/take-loop.ts";
 import { TakePlanner, type TakePlan } from "../queue/take-planner.ts";
+import { ownQueue } from "../store/effects/producers.ts";
 import { callBackEffects } from "../store/queue/limited-retries.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { chooseKeys } from "./choose-keys.ts";
@@ -119,6 +120,7 @@ export class EffectTaker {
     const { messages, more } = await slots.take({
       ...plan,
       slots: take.slots,
+      ownQueue: ownQueue(settings.name, context.producer),
       only,
       continues,
       maxBytes: maxBytesInHand,

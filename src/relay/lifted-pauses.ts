@@ -1,10 +1,10 @@
 import { ignore } from "../errors.ts";
-import type { StoreCore } from "../store/connection.ts";
+import { ownQueue } from "../store/effects/producers.ts";
 import { readBreakers } from "../store/queue/breakers.ts";
-import { destinationQueue } from "../store/queue/queue-name.ts";
 import type { DestinationWorker } from "./destination-worker.ts";
 import { rowNames, type AskedLesson } from "./pause-memory.ts";
 import type { AskedPause } from "./pause.ts";
+import type { RelayContext } from "./relay-context.ts";
 
 /** Times from two processes cannot be compared more exactly. */
 const toleranceMs = 1_000;
@@ -14,7 +14,7 @@ const toleranceMs = 1_000;
  * operator. Returns a function to call regularly, which reads the database only during such a pause.
  */
 export function watchLiftedPauses(
-  home: StoreCore,
+  { home, producer }: Pick<RelayContext, "home" | "producer">,
   asked: ReadonlyMap<string, AskedPause>,
   workers: () => readonly DestinationWorker[],
 ): () => void {
@@ -24,7 +24,7 @@ export function watchLiftedPauses(
 
   async function isLifted(destination: string, pause: AskedPause): Promise<boolean> {
     const which = { withinMs: 0, names: [rowNames.asked] };
-    const rows = await readBreakers(home, destinationQueue(destination), which);
+    const rows = await readBreakers(home, ownQueue(destination, producer), which);
     const row = rows.find(({ name }) => name === rowNames.asked);
     if (row === undefined || row.pausedForMs !== undefined) return false;
     // The row may be of an earlier pause, if this one is not saved yet.

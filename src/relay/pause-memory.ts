@@ -1,7 +1,7 @@
 import { BreakerMemory, type Learner, type Lesson, type Unread } from "../queue/breaker-memory.ts";
 import { transaction, type StoreCore } from "../store/connection.ts";
+import { ownQueue } from "../store/effects/producers.ts";
 import { liftStoredPause } from "../store/queue/breakers.ts";
-import { destinationQueue } from "../store/queue/queue-name.ts";
 import { within } from "../util/within.ts";
 import { OperatorPause } from "./operator-pause.ts";
 import type { AskedPause, Pause } from "./pause.ts";
@@ -59,7 +59,7 @@ export class PauseMemory {
       const operator = new OperatorPause(of, destination, log);
       const memory = new BreakerMemory({
         store: of,
-        queue: destinationQueue(destination),
+        queue: ownQueue(destination, context.producer),
         log,
         learnerOf,
         trustsItselfMs: Infinity,

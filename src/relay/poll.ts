@@ -1,6 +1,6 @@
+import { ownQueue } from "../store/effects/producers.ts";
 import { onRequest } from "../store/effects/requests.ts";
 import { withWork, withWorkIn } from "../store/queue/with-work.ts";
-import { destinationQueue } from "../store/queue/queue-name.ts";
 import type { DestinationWorker } from "./destination-worker.ts";
 import type { RelayContext } from "./relay-context.ts";
 
@@ -13,7 +13,7 @@ const awayPollMs = 500;
  * stops. Works through any pooler, unlike notifications.
  */
 export function pollForWork(
-  { store, watch, limits, pace }: RelayContext,
+  { store, producer, watch, limits, pace }: RelayContext,
   workers: readonly DestinationWorker[],
 ): () => void {
   let stopped = false;
@@ -25,7 +25,7 @@ export function pollForWork(
   async function look(startedAt: number): Promise<void> {
     const idle = workers.filter((worker) => !worker.searches);
     if (idle.length === 0 && !pace.hasRiders) return;
-    const queues = idle.map(({ name }) => destinationQueue(name));
+    const queues = idle.map(({ name }) => ownQueue(name, producer));
     const fromMarks = startedAt < slowUntil;
     const found = await (pace.hasRiders
       ? pace.carry((connection) => withWorkIn(connection, queues, fromMarks))
@@ -38,7 +38,7 @@ export function pollForWork(
       if (slowLooks >= slow.looks) slowUntil = now + 60_000;
     }
     watch.works();
-    for (const worker of idle) if (found.includes(destinationQueue(worker.name))) worker.wake();
+    for (const worker of idle) if (found.includes(ownQueue(worker.name, producer))) worker.wake();
   }
 
   async function repeat(): Promise<void> {

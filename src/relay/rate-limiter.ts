@@ -147,6 +147,7 @@ export class RateLimiter {
   async tendLines(lines: readonly string[]): Promise<readonly string[]> {
     const { context, destination, rate } = this.#parts;
     if (rate.maxPerTenant === undefined) return [];
+    const own = { destination, producer: context.producer };
     const isSame = this.#tended.isCurrent && this.#tended.lines === lines.length;
     if (isSame && performance.now() < Math.min(this.tendAt, this.#tended.at + tendEveryMs)) return [];
     this.#tended = { at: -Infinity, lines: lines.length, isCurrent: true };
@@ -157,20 +158,20 @@ export class RateLimiter {
         ([tenant, at]) => [tenant, Math.ceil(Math.max(0, at - performance.now()))] as const,
       );
       const most = context.limits.holdAtOnce;
-      inTheWay = await holdBack(context.store, destination, { waitsMs: new Map(waitsMs), most });
+      inTheWay = await holdBack(context.store, own, { waitsMs: new Map(waitsMs), most });
       for (const [tenant, at] of over)
         if (!inTheWay.includes(tenant) && this.#over.get(tenant) === at) this.#over.delete(tenant);
     }
     const count = Math.min(mostAsks * burstOf(rate.maxPerTenant), 1_000);
     const hand = { workerId: context.guard.workerId, lines };
-    const turnInMs = await advanceLines(context.store, destination, { count, hand });
+    const turnInMs = await advanceLines(context.store, own, { count, hand });
     this.#tended.at = performance.now();
     this.#turnAt = turnInMs === undefined ? undefined : this.#tended.at + turnInMs;
     if (turnInMs !== undefined) await unpackBehindLines(context.store, destination);
     const tenants = [...this.#retrying];
     this.#retrying.clear();
     if (turnInMs !== undefined && tenants.length > 0)
-      await advanceLeastFailed(context.store, destination, { tenants, count, hand });
+      await advanceLeastFailed(context.store, own, { tenants, count, hand });
     return inTheWay;
   }
 

@@ -9,6 +9,8 @@ import type { StoreWatch } from "./store-watch.ts";
 /** What the destinations of one relay share. */
 export interface RelayContext {
   readonly store: Store;
+  /** Whose effects it sends. */
+  readonly producer: string;
   /** Where rate limits are counted: with many schemas the home schema, and otherwise `store`. */
   readonly home: Store;
   readonly guard: CrashGuard;

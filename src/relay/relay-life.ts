@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore, invalidOption } from "../errors.ts";
 import type { ScheduledCall } from "../queue/scheduled-call.ts";
-import { destinationQueue } from "../store/queue/queue-name.ts";
 import { lastPosition, waits } from "../store/queue/waits.ts";
 import type { Store } from "../store/store.ts";
 
@@ -36,7 +35,8 @@ export interface RelayLifeParts {
   readonly once: (call: ScheduledCall, stopping: AbortSignal) => Promise<void>;
   /** The stores of all schemas that the relay serves. */
   readonly stores: () => Promise<readonly Store[]>;
-  readonly destinations: readonly string[];
+  /** The `ownQueue` of each destination. */
+  readonly queues: readonly string[];
 }
 
 const lookEveryMs = 20;
@@ -69,7 +69,7 @@ export function relayLife(parts: RelayLifeParts): RelayLife {
   async function drained(store: Store): Promise<void> {
     // Others may go on requesting effects. These are not waited for.
     const upTo = await lastPosition(store);
-    for (const queue of parts.destinations.map(destinationQueue))
+    for (const queue of parts.queues)
       while (stopped === undefined && (await waits(store, queue, upTo))) await sleep(lookEveryMs);
   }
 

@@ -4,12 +4,12 @@ import { errorToLog } from "../message/error-text.ts";
 import { createLog } from "../observe/log.ts";
 import type { ScheduledCall } from "../queue/scheduled-call.ts";
 import type { TimeBudget } from "../queue/time-budget.ts";
+import { ownQueue } from "../store/effects/producers.ts";
 import { advanceLines } from "../store/effects/tenant-lines.ts";
 import { refuseIfAway } from "../store/many-schemas/refuse-if-away.ts";
 import { finishDecisions } from "../store/quarantine/finish-decisions.ts";
 import { readBacklogs } from "../store/queue/backlog.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
-import { openSlots } from "../store/queue/slots.ts";
 import { withWork } from "../store/queue/with-work.ts";
 import type { Store } from "../store/store.ts";
 import { noteSchedule } from "../store/workers/schedule.ts";
@@ -116,14 +116,19 @@ export class RelayOnce {
   async #serve(sending: Sending, store: Store): Promise<void> {
     const { limits, options, loggerOf } = this.#parts;
     const { call, stopping, destinations, unopened, asked } = sending;
-    const queues = Object.keys(destinations).map(destinationQueue);
+    const { producer } = options;
+    const queues = Object.keys(destinations).map((name) => ownQueue(name, producer));
     const logger = loggerOf?.(store.schema) ?? options.logger;
     const log = createLog(logger, store.sealer.seals);
     if (loggerOf !== undefined) await refuseIfAway(store);
-    if (call.everyMs !== undefined) await noteSchedule(store, queues, { everyMs: call.everyMs });
+    if (call.everyMs !== undefined)
+      await noteSchedule(store, Object.keys(destinations).map(destinationQueue), {
+        everyMs: call.everyMs,
+        producer,
+      });
     call.served({ store, log, alarm: alarmFrom(store, options.onProblem, log) });
     await finishDecisions(store, stopping);
-    let turns = await nextTurns(store, destinations);
+    let turns = await nextTurns(store, producer, destinations);
     let backlogs = await readBacklogs(store, queues);
     let relay: RelayParts | undefined;
     if (backlogs.some(({ dueInMs }) => dueInMs === 0)) {
@@ -131,13 +136,13 @@ export class RelayOnce {
       relay = relayParts({ ...limits, gatherMs: 0 }, { ...options, logger, destinations }, { store, asked });
       sending.relays.push(relay);
       await sendDue(sending, relay);
-      turns = await nextTurns(store, destinations);
+      turns = await nextTurns(store, producer, destinations);
       backlogs = await readBacklogs(store, queues);
     }
     const healths = relay?.health() ?? {};
     for (const name of Object.keys(destinations)) {
       const pausedMs = unopened.has(name) ? firstPauseMs : (healths[name]?.pausedForMs ?? 0);
-      const dueInMs = backlogs.find(({ queue }) => queue === destinationQueue(name))?.dueInMs;
+      const dueInMs = backlogs.find(({ queue }) => queue === ownQueue(name, producer))?.dueInMs;
       const turnInMs = turns.get(name) ?? Infinity;
       const limitedMs = relay?.workers.find((worker) => worker.name === name)?.limiter?.closedForMs ?? 0;
       if (dueInMs !== undefined && healths[name]?.pausedByOperator !== true)
@@ -152,12 +157,15 @@ export class RelayOnce {
  */
 async function nextTurns(
   store: Store,
+  producer: string,
   destinations: Sending["destinations"],
 ): Promise<ReadonlyMap<string, number>> {
   const turns = new Map<string, number>();
   for (const [name, { rateLimit }] of Object.entries(destinations)) {
     const turnInMs =
-      rateLimit?.maxPerTenant === undefined ? undefined : await advanceLines(store, name, { count: 1 });
+      rateLimit?.maxPerTenant === undefined
+        ? undefined
+        : await advanceLines(store, { destination: name, producer }, { count: 1 });
     if (turnInMs !== undefined) turns.set(name, Math.max(0, Math.ceil(turnInMs)));
   }
   return turns;
@@ -165,8 +173,8 @@ async function nextTurns(
 
 /** Runs the relay of one schema until it can send nothing more. */
 async function sendDue({ call, stopping, unopened }: Sending, relay: RelayParts): Promise<void> {
-  const { context, workers, queues, report, stopTimeoutMs } = relay;
-  const { store, guard, watch, log } = context;
+  const { context, workers, queues, open, report, stopTimeoutMs } = relay;
+  const { store, producer, guard, watch, log } = context;
   const looks = workers.map((worker) => new LastLooks(worker));
 
   async function isDone(): Promise<boolean> {
@@ -176,14 +184,14 @@ async function sendDue({ call, stopping, unopened }: Sending, relay: RelayParts)
     if (!going.every((one) => one.isQuiet)) return false;
     const due = await withWork(store, queues, false);
     if (!going.every((one) => one.isQuiet)) return false;
-    const left = going.filter(({ worker }) => due.includes(destinationQueue(worker.name)));
+    const left = going.filter(({ worker }) => due.includes(ownQueue(worker.name, producer)));
     return left.filter((one) => call.waitsForOthers || !one.isInVain()).length === 0;
   }
 
   let stopPolling: () => void = ignore;
   let stopReporting: (() => Promise<void>) | undefined;
   try {
-    await openSlots(store, queues);
+    await open();
     await guard.start();
     stopReporting = reportRegularly(report, context.limits);
     if (call.effects.isUsedUp()) return;

@@ -1,6 +1,10 @@
 import { alarmFrom, type Alarm } from "../doctor/alarm.ts";
+import { unservedProblem } from "../doctor/unserved-problem.ts";
+import { familyOf } from "../message/descent.ts";
 import { createLog } from "../observe/log.ts";
 import { CrashGuard } from "../queue/crash-guard.ts";
+import { listUnserved, openOwnSlots, ownQueue } from "../store/effects/producers.ts";
+import { recordFormerName } from "../store/former-names.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { destinationQueue, relayQueue } from "../store/queue/queue-name.ts";
 import { onlyPauses, reportDestinations, type ReportAnswer } from "../store/workers/report.ts";
@@ -17,8 +21,10 @@ import { StoreWatch } from "./store-watch.ts";
 export interface RelayParts {
   readonly context: RelayContext;
   readonly workers: readonly DestinationWorker[];
-  /** Those of the destinations. */
+  /** The `ownQueue` of each destination. */
   readonly queues: readonly string[];
+  /** Makes their slots, and reports the effects that no relay sends. */
+  readonly open: () => Promise<void>;
   readonly alarm: Alarm | undefined;
   readonly stopTimeoutMs: number;
   /** Writes the health of all destinations to the database. `closed`: for the last time. Never rejects. */
@@ -35,8 +41,9 @@ export function relayParts(
   const { workerLeaseMs: leaseMs = 10_000, stopTimeoutMs = 10_000, maxCrashes = 3 } = options;
   const names = Object.keys(options.destinations);
   const log = createLog(options.logger, store.sealer.seals);
-  const queues = names.map(destinationQueue);
-  const watch = new StoreWatch(store, log, queues);
+  const { producer } = options;
+  const queues = names.map((name) => ownQueue(name, producer));
+  const watch = new StoreWatch(store, log, names.map(destinationQueue));
   const alarm = alarmFrom(store, options.onProblem, log);
   const pace = new PollPace(store, limits);
   // Shorter than the leases of slots: when the slots of a dead relay are free, the others know that it is dead.
@@ -51,18 +58,33 @@ export function relayParts(
     onError: watch.failed,
   });
   const home = isSchemaStores(options.store) ? options.store.home : store;
-  const context: RelayContext = { store, home, guard, watch, pace, leaseMs, limits, log, asked };
+  const context: RelayContext = { store, producer, home, guard, watch, pace, leaseMs, limits, log, asked };
   const workers = names.map(
     (name) => new DestinationWorker(destinationSettings(name, options.destinations[name]!), context),
   );
+  const own = [producer, ...(options.renamed ?? [])].map(familyOf);
   const health: RelayParts["health"] = () =>
-    Object.fromEntries(workers.map((worker) => [worker.name, healthOf(worker, watch)]));
-  return { context, workers, queues, alarm, stopTimeoutMs, report: healthReport(context, workers), health };
+    Object.fromEntries(workers.map((worker) => [worker.name, healthOf(worker, watch, own)]));
+  const report = healthReport(context, workers);
+
+  async function open(): Promise<void> {
+    // The former producer then shares the slots.
+    if (options.renamed !== undefined) await recordFormerName(store, ...options.renamed);
+    await openOwnSlots(store, queues);
+    const unserved = await listUnserved(store, queues);
+    const found = unservedProblem(unserved.filter(({ destination }) => names.includes(destination)));
+    if (found !== undefined) log.warn(`${found.problem} ${found.fix}`);
+  }
+
+  return { context, workers, queues, open, alarm, stopTimeoutMs, report, health };
 }
 
-/** The health of a destination, with its stuck effects and any problem of the database. */
-function healthOf(worker: DestinationWorker, watch: StoreWatch): DestinationHealth {
-  const stuck = watch.stuck.found.filter(({ destination }) => destination === worker.name);
+/** The health of a destination, with the stuck effects of the producers `own`, and any problem of the database. */
+function healthOf(worker: DestinationWorker, watch: StoreWatch, own: readonly string[]): DestinationHealth {
+  const stuck = watch.stuck.found.filter(
+    ({ destination, producer }) =>
+      destination === worker.name && (producer === undefined || own.includes(familyOf(producer))),
+  );
   return withProblem(stuck.length === 0 ? worker.health() : { ...worker.health(), stuck }, watch.problem);
 }
 
@@ -89,6 +111,7 @@ function healthReport(context: RelayContext, workers: readonly DestinationWorker
     if (!closed) for (const one of workers) one.lookForPause();
     const healths = workers.map((one) => ({
       destination: one.name,
+      producer: context.producer,
       ...one.health(),
       forgot: forgot.get(one.name),
     }));

@@ -42,7 +42,7 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, tenants
   /** Why the last look failed, for schemas that have no relay to report it. */
   const unseen = new Map<string, string>();
   const workers = () => [...relays.values()].flatMap(({ relay }) => relay.parts.workers);
-  const endLiftedPauses = watchLiftedPauses(stores.home, asked, workers);
+  const endLiftedPauses = watchLiftedPauses(blank.context, asked, workers);
   const stopping = new AbortController();
   const poller = new Poller({ stores, queues: blank.queues, scanMs, begin, visit, failed }, stopping.signal);
   const all = async (): Promise<readonly Store[]> => (await stores.list()).map(stores.storeOf);
@@ -120,13 +120,7 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, tenants
   }
 
   return {
-    ...relayLife({
-      start,
-      stop,
-      once: calls.send,
-      stores: all,
-      destinations: Object.keys(destinations),
-    }),
+    ...relayLife({ start, stop, once: calls.send, stores: all, queues: blank.queues }),
     hurry: () => workers().forEach((worker) => worker.hurry()),
     health,
   };

@@ -1,7 +1,6 @@
 import { lockLookMs } from "../doctor/lock-watch.ts";
+import { ownQueue } from "../store/effects/producers.ts";
 import type { Backlog } from "../store/queue/backlog.ts";
-import { destinationQueue } from "../store/queue/queue-name.ts";
-import { openSlots } from "../store/queue/slots.ts";
 import { reportEveryMs } from "./destination-health.ts";
 import type { RelayParts } from "./relay-parts.ts";
 
@@ -51,13 +50,13 @@ export class SchemaRelay {
   }
 
   async #send(backlogs: readonly Backlog[]): Promise<void> {
-    const { context, workers, queues } = this.parts;
-    const { store, guard, watch } = context;
+    const { context, workers, open } = this.parts;
+    const { producer, guard, watch } = context;
     watch.works();
     // The schema may have been dropped and created again.
-    if (backlogs.some(({ hasSlots }) => !hasSlots)) await openSlots(store, queues);
+    if (!this.#isStarted || backlogs.some(({ hasSlots }) => !hasSlots)) await open();
     const isDue = (name: string): boolean =>
-      backlogs.some(({ queue, dueInMs }) => queue === destinationQueue(name) && dueInMs === 0);
+      backlogs.some(({ queue, dueInMs }) => queue === ownQueue(name, producer) && dueInMs === 0);
     // A paused destination only gets a probe now and then, which is not worth a heartbeat in each schema.
     const hasWork = workers.some((worker) => {
       const { inHand, state, pausedForMs, pausedByOperator } = worker.health();

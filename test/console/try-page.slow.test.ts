@@ -50,6 +50,7 @@ test("a relay of many schemas reacts too", async (t) => {
   );
   const long = again("429", { fault: "destination", pauseMs: 3_600_000 });
   const relay = createRelay({
+    producer: "accounting",
     store,
     logger,
     destinations: { mail: ({ attempt }) => (attempt === 1 ? long : sent()) },

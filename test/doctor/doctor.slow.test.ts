@@ -157,10 +157,20 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
   "consumer-stopped": async ({ store }) =>
     void (await new TestRoute({ store, consumer }).accept(message("1"))),
   "relay-stopped": requestEffect,
+  "producer-unserved": async (given) => {
+    await requestEffect(given);
+    await startRelay(
+      given.t,
+      given,
+      { email: () => Promise.reject(new Error("Not ours.")) },
+      { producer: "payroll" },
+    );
+    await until(async () => (await given.pool.query("select from worker where queue = '>email'")).rowCount);
+  },
   "destination-paused": async (given) => {
     await requestEffect(given);
     const counts = { sent: 0, failed: 1, inHand: 0, lastSentMs: undefined, lastError: "no answer" };
-    const report = { destination: "email", pausedForMs: 60_000, ...counts };
+    const report = { destination: "email", producer: "orders", pausedForMs: 60_000, ...counts };
     await reportDestinations(given.store, randomUUID(), [report], false);
   },
   "recipient-down": async (given) => {
@@ -358,7 +368,7 @@ test("the doctor finds each planted fault, and nothing else", async (t) => {
         "update waiting set state = 'scheduled', due_at = now(), last_failed_at = now() where queue = '>email'",
       );
       const counts = { sent: 0, failed: 1, inHand: 0, lastSentMs: undefined, lastError: "no answer" };
-      const report = { destination: "email", pausedForMs: undefined, ...counts };
+      const report = { destination: "email", producer: "orders", pausedForMs: undefined, ...counts };
       await reportDestinations(store, randomUUID(), [report], false);
       await letTimePass(pool);
       assert.match((await run()).stdout, /Relays cannot send to "email" \(1 effect, for \d+m\)/);

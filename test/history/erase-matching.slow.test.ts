@@ -91,6 +91,7 @@ for (const payloadKeys of [undefined, keys])
       refusing: () => refused(new Error(`unknown ${email}`)),
     };
     const relay = createRelay({
+      producer: "shop",
       store,
       destinations,
       logger: { debug() {}, info() {}, warn() {}, error() {} },

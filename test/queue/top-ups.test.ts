@@ -186,8 +186,12 @@ test("a tenant's line moves in a slot that this relay leases, except for the key
   await request("a1", "a2", "b1");
   await take({ maxMessages: 1 });
   const waitsMs = new Map(["a", "b"].map((tenant) => [tenant, 0]));
-  await holdBack(store, "there", { waitsMs, most: 100 });
-  await advanceLines(store, "there", { count: 3, hand: { workerId: relayId, lines: slots.lines() } });
+  await holdBack(store, { destination: "there", producer: "orders" }, { waitsMs, most: 100 });
+  await advanceLines(
+    store,
+    { destination: "there", producer: "orders" },
+    { count: 3, hand: { workerId: relayId, lines: slots.lines() } },
+  );
   assert.deepEqual(idsOf(await take()), ["b1"]);
 });
 

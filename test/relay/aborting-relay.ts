@@ -20,6 +20,7 @@ async function deliver(effect: Effect): Promise<void> {
 }
 
 const relay = createRelay({
+  producer: "orders",
   store: postgres(pool, { schema: plan.schema }),
   workerLeaseMs: 600,
   maxCrashes: 2,

@@ -29,6 +29,7 @@ test("the database is killed under a relay: it goes on by itself, loses nothing,
   const arrived: string[] = [];
   let hold: Promise<void> | undefined;
   const relay = createRelay({
+    producer: "orders",
     store,
     destinations: {
       there: async ({ id }) => {
@@ -82,7 +83,11 @@ test("two relays behind PgBouncer in transaction mode share the work in order", 
   const store = postgres(pool, { schema: place.schema });
   const arrived: string[] = [];
   const relays = [0, 1].map(() =>
-    createRelay({ store, destinations: { there: async ({ id }) => (arrived.push(id), sent()) } }),
+    createRelay({
+      producer: "orders",
+      store,
+      destinations: { there: async ({ id }) => (arrived.push(id), sent()) },
+    }),
   );
   for (const relay of relays) onTestEnd(t, () => relay.stop());
   await Promise.all(relays.map((relay) => relay.start()));

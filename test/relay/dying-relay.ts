@@ -39,6 +39,7 @@ pool.on("connect", (client) => {
 
 const store = postgres(pool, { schema: plan.schema, prepare: false });
 const relay = createRelay({
+  producer: "orders",
   store,
   workerLeaseMs: 1_500,
   // They are killed by nobody's fault.

@@ -99,7 +99,10 @@ test("whatever fails, however many relays share the work: all arrives, a key in 
       };
       const start = async (): Promise<Relay> => {
         const relay = createRelay(
-          withTuning({ store: place.store, destinations: { there } }, { pauseAfter: 1_000 }),
+          withTuning(
+            { store: place.store, producer: "orders", destinations: { there } },
+            { pauseAfter: 1_000 },
+          ),
         );
         await relay.start();
         return relay;

@@ -32,6 +32,7 @@ test("a wrong limit is refused when the relay is made", async (t) => {
   const { store } = await testOutbox(t);
   const relayWith = (rateLimit: unknown) => () =>
     createRelay({
+      producer: "orders",
       store,
       destinations: { there: { deliver: async () => sent(), rateLimit: rateLimit as never } },
     });
@@ -263,7 +264,7 @@ test("a scheduled call waits for a limit of a second, and ends at a limit of an 
   for (const _ of [1, 2]) {
     await inTime(
       "the call ends",
-      createRelay({ store, destinations }).start({ call: scheduledCall(hourMs) }),
+      createRelay({ producer: "orders", store, destinations }).start({ call: scheduledCall(hourMs) }),
     );
     assert.deepEqual(
       [second, tenant, hour].map(({ calls }) => calls.length),
@@ -283,7 +284,11 @@ test("a scheduled call waits for a tenant's turn, also if its slot is given back
   const { calls, deliver } = recorder();
   const rate = { max: undefined, maxPerTenant: 1, perMs: 1_000 };
   await ration(store, { destination: "there", rate }, [{ name: `${store.schema}/`, count: 1 }]);
-  const relay = createRelay({ store, destinations: { there: { deliver, rateLimit: rate } } });
+  const relay = createRelay({
+    producer: "orders",
+    store,
+    destinations: { there: { deliver, rateLimit: rate } },
+  });
   await inTime("the call ends", relay.start({ call: scheduledCall(hourMs) }));
   assert.equal(calls.length, 1);
 });

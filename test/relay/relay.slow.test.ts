@@ -471,6 +471,7 @@ test("a call that takes too long is unclear, and so is one that a stop cuts off"
   const place = await testOutbox(t);
   const aborted: string[] = [];
   const relay = createRelay({
+    producer: "orders",
     store: place.store,
     stopTimeoutMs: 100,
     destinations: {
@@ -503,6 +504,7 @@ test("a destination can copy its context, and replace the signal", async (t) => 
   const place = await testOutbox(t);
   const seen: boolean[] = [];
   const relay = createRelay({
+    producer: "orders",
     store: place.store,
     destinations: {
       wrapped: {
@@ -527,6 +529,7 @@ test("stop lets what is in flight come to its end and gives the rest back untouc
   const { opened, open } = gate();
   const seen: string[] = [];
   const relay = createRelay({
+    producer: "orders",
     store: place.store,
     destinations: {
       there: {

@@ -42,7 +42,7 @@ for (const [form, there] of Object.entries(forms))
     const effects = Object.keys(values).map((id) => effect(id));
     await place.commit((client) => place.outbox.sendAll(client, effects));
     const { logger, logged: lines } = keepLog();
-    const options = { store: place.store, destinations: { there }, logger };
+    const options = { store: place.store, producer: "orders", destinations: { there }, logger };
     await createRelay(options).start({ call: scheduledCall() });
     assert.deepEqual([...new Set(await place.attempts())].sort(), [
       "answer: sent",

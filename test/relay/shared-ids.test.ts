@@ -5,6 +5,7 @@ import { outgoingMessage } from "../../src/brokers/rabbitmq/outgoing-message.ts"
 import { effectDigest } from "../../src/outbox/effect-id.ts";
 import { testOutbox as outboxOver } from "../support/outbox.ts";
 import { again, sent } from "../../src/relay/answer.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import type { Destination } from "../../src/relay/destination.ts";
 import { testOutbox, type TestOutbox } from "../outbox/support.ts";
 import { keepLog } from "../support/log.ts";
@@ -20,6 +21,14 @@ import {
 
 const request = ({ store, commit }: TestOutbox, producer: string): Promise<unknown> =>
   commit((client) => outboxOver({ store, producer }).send(client, effect("charge/1")));
+
+/** Runs the relays of these producers, one after another. */
+async function sendEach({ store }: TestOutbox, there: Destination, producers: readonly string[]) {
+  for (const producer of producers)
+    await createRelay({ store, producer, destinations: { there }, logger: keepLog().logger }).start({
+      untilDrained: true,
+    });
+}
 
 /** A destination that accepts the second attempt, and notes the keys of HTTP and RabbitMQ by producer. */
 function keyKeeper(): { readonly there: Destination; readonly keys: Record<string, string[]> } {
@@ -45,9 +54,9 @@ test("of producers with one id the first keeps it as its key, and each key stays
   const { there, keys } = keyKeeper();
   await request(place, "orders");
   await request(place, "subscriptions");
-  await startRelay(t, place, { there });
-  await until(place.waiting, (waiting) => waiting.length === 0);
+  await sendEach(place, there, ["orders", "subscriptions"]);
   await request(place, "later");
+  await sendEach(place, there, ["later"]);
   await until(place.waiting, (waiting) => waiting.length === 0);
   assert.deepEqual(keys, {
     orders: [plain, plain],
@@ -82,9 +91,9 @@ test("versions and corrections of a producer share one key, whether or not it wa
   };
   const producers = Object.keys(expected);
   for (const producer of producers.slice(0, 3)) await request(place, producer);
-  await startRelay(t, place, { there });
-  await until(place.waiting, (waiting) => waiting.length === 0);
+  await sendEach(place, there, ["orders", "billing"]);
   for (const producer of producers.slice(3)) await request(place, producer);
+  await sendEach(place, there, ["orders", "billing", "orders@eu"]);
   await until(place.waiting, (waiting) => waiting.length === 0);
   assert.deepEqual(keys, expected);
 });
@@ -101,8 +110,7 @@ test("effects that an older release has tried keep their key", async (t) => {
     tried.map((one) => verdict(one, { action: "schedule", outcome: "ambiguous", delayMs: 0 })),
     tried.map(({ lease }) => lease),
   );
-  await startRelay(t, place, { there });
-  await until(place.waiting, (waiting) => waiting.length === 0);
+  await sendEach(place, there, ["orders", "subscriptions"]);
   assert.deepEqual(keys, { orders: [plain], subscriptions: [plain] });
 });
 
@@ -126,8 +134,7 @@ for (const [release, key] of [
       "update slot set leased_until = now() - interval '1 second' where leased_until is not null",
     );
     if (key === plain) await addKilledOlderRelay(place);
-    await startRelay(t, place, { there });
-    await until(place.waiting, (waiting) => waiting.length === 0);
+    await sendEach(place, there, ["orders", "subscriptions"]);
     assert.deepEqual(keys, { orders: [plain, plain], subscriptions: [key, key] });
   });
 
@@ -144,8 +151,8 @@ test("an effect that gets another key is logged before it is sent", async (t) =>
       return sent();
     },
   };
-  await startRelay(t, place, { there }, { logger });
   for (const producer of ["orders", "refunds"]) {
+    await startRelay(t, place, { there }, { producer, logger });
     await request(place, producer);
     await until(place.waiting, (waiting) => waiting.length === 0);
   }

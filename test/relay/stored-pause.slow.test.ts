@@ -16,7 +16,7 @@ async function pausedAndLocked(t: TestContext) {
   const anHour = again("429", { fault: "destination", pauseMs: 3_600_000 });
   const { logger, logged } = keepLog();
   const destinations = { there: ({ id }: Effect) => (calls.push(id), anHour) };
-  const newRelay = () => createRelay({ store: place.store, destinations, logger });
+  const newRelay = () => createRelay({ producer: "orders", store: place.store, destinations, logger });
   const { pool, schema } = place;
   const scheduledCall = (timeLimitMs: number) =>
     defineConsumer({ name: "orders", pool, schema, destinations, logger }).runDue({ timeLimitMs });

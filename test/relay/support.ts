@@ -2,9 +2,9 @@ import { randomUUID } from "node:crypto";
 import type { EffectInput } from "../../src/outbox/effect.ts";
 import { createRelay, type Relay, type RelayOptions } from "../../src/relay/create-relay.ts";
 import type { RelayLimits } from "../../src/relay/limits.ts";
+import { openOwnSlots, ownQueue } from "../../src/store/effects/producers.ts";
 import { settle, type Verdict } from "../../src/store/effects/settle.ts";
 import { destinationQueue } from "../../src/store/queue/queue-name.ts";
-import { openSlots } from "../../src/store/queue/slots.ts";
 import type { Lease } from "../../src/store/queue/stored-message.ts";
 import { take, type TakenMessage, type TakeRequest } from "../../src/store/queue/take.ts";
 import type { Store } from "../../src/store/store.ts";
@@ -50,7 +50,7 @@ export const relayId = randomUUID();
 
 /** Makes the slots of a destination, as a relay does when it starts. */
 export const openDestination = (store: Store, destination = "there"): Promise<void> =>
-  openSlots(store, [destinationQueue(destination)]);
+  openOwnSlots(store, [ownQueue(destination, "orders")]);
 
 /** Takes effects and keeps them, as a relay does. */
 export async function takeEffects(
@@ -86,7 +86,7 @@ export const settleEffects = (
   destination = "there",
 ): Promise<readonly string[]> => settle(store, { destination, verdicts, done });
 
-export interface TestRelayOptions extends Omit<RelayOptions, "store" | "destinations"> {
+export interface TestRelayOptions extends Partial<Omit<RelayOptions, "store" | "destinations">> {
   readonly limits?: Partial<RelayLimits>;
 }
 
@@ -99,7 +99,10 @@ export async function startRelay(
 ): Promise<Relay> {
   const { logger } = keepLog();
   const relay = createRelay(
-    withTuning({ store, destinations, logger, stopTimeoutMs: 2_000, ...options }, { ...limits }),
+    withTuning(
+      { store, producer: "orders", destinations, logger, stopTimeoutMs: 2_000, ...options },
+      { ...limits },
+    ),
   );
   onTestEnd(t, () => relay.stop());
   await relay.start();

@@ -18,7 +18,11 @@ async function backlogs(t: TestContext, counts: Readonly<Record<string, number>>
   await place.commit((tx) => place.outbox.sendAll(tx, effects));
   await openDestination(place.store);
   const waitsMs = new Map(Object.keys(counts).map((tenant) => [tenant, 1_000]));
-  return { ...place, hold: (most: number) => holdBack(place.store, "there", { waitsMs, most }) };
+  return {
+    ...place,
+    hold: (most: number) =>
+      holdBack(place.store, { destination: "there", producer: "orders" }, { waitsMs, most }),
+  };
 }
 
 for (const [backlog, change] of [
@@ -84,11 +88,15 @@ test("a backlog is still in the way while another relay is moving its first effe
 test("a bundle does not hold other tenants up while a tenant's line fills each take", async (t) => {
   const place = await backlogs(t, { busy: 100 });
   const { store, commit, outbox } = place;
-  await holdBack(store, "there", { waitsMs: new Map([["busy", 0]]), most: 1_000 });
+  await holdBack(
+    store,
+    { destination: "there", producer: "orders" },
+    { waitsMs: new Map([["busy", 0]]), most: 1_000 },
+  );
   await commit((tx) => bundle(place, tx, [effect("bundled", { tenant: "team" })]));
   await commit((tx) => outbox.send(tx, effect("single", { tenant: "quiet" })));
   const limiter = new RateLimiter({
-    context: { store, limits: relayLimits, guard: {} } as never,
+    context: { store, producer: "orders", limits: relayLimits, guard: {} } as never,
     destination: "there",
     rate: { max: undefined, maxPerTenant: 50, perMs: 1_000 },
     sharedCalls: undefined,
@@ -106,10 +114,15 @@ test("a bundle does not hold other tenants up while a tenant's line fills each t
 test("a scheduled call continues a line that an earlier call has left postponed", async (t) => {
   const { store, pool } = await backlogs(t, { busy: 5 });
   await pool.query("update waiting set stored_at = now() - interval '6 hours'");
-  await holdBack(store, "there", { waitsMs: new Map([["busy", 0]]), most: 1_000 });
+  await holdBack(
+    store,
+    { destination: "there", producer: "orders" },
+    { waitsMs: new Map([["busy", 0]]), most: 1_000 },
+  );
   const ids: string[] = [];
   const deliver = async ({ id }: { readonly id: string }) => (ids.push(id), sent());
   const relay = createRelay({
+    producer: "orders",
     store,
     destinations: { there: { deliver, rateLimit: { maxPerTenant: 100 } } },
   });

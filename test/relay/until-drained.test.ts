@@ -31,7 +31,7 @@ test("with untilDrained a relay sends bundles, waits for retries, leaves the qua
       return id === "flaky" && attempt < 3 ? again("not yet") : sent();
     },
   };
-  const relay = createRelay({ store: place.store, logger, destinations: { there } });
+  const relay = createRelay({ producer: "orders", store: place.store, logger, destinations: { there } });
   await relay.start({ untilDrained: true });
   assert.deepEqual(await place.waiting(), ["bad", "behind", "foreign"]);
   assert.match(logged.at(-1)!, /The relay has stopped\. Effects sent: 21,/);
@@ -41,7 +41,12 @@ test("stop ends a relay that cannot be drained", async (t) => {
   const place = await testOutbox(t);
   await place.commit((client) => place.outbox.send(client, effect("stuck")));
   const there = () => again("away", { fault: "destination" });
-  const relay = createRelay({ store: place.store, logger: keepLog().logger, destinations: { there } });
+  const relay = createRelay({
+    producer: "orders",
+    store: place.store,
+    logger: keepLog().logger,
+    destinations: { there },
+  });
   const drained = relay.start({ untilDrained: true });
   await until(place.attempts, (attempts) => attempts.length > 0);
   await Promise.all([relay.stop(), drained]);

@@ -228,7 +228,7 @@ test("something stuck in a run or a relay makes the service degraded", async (t)
   const { inbox, store } = await testInbox(t);
   const work = inbox.work(() => undefined);
   onTestEnd(t, async () => void (await work.stop()));
-  const relay = createRelay({ store, destinations: { email: () => sent() } });
+  const relay = createRelay({ producer: "shop", store, destinations: { email: () => sent() } });
   const stuck: Stuck[] = [
     {
       consumer: "accounting",

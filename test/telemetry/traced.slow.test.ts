@@ -41,6 +41,7 @@ test("one trace leads from the producer through its outbox, the relay and the ha
     (_: Message, { outbox }) => void outbox.send({ destination: "mail", payload: "hello" }),
   );
   const relay = createRelay({
+    producer: "shop",
     store,
     destinations: {
       // In place of a broker and the consumer behind it.

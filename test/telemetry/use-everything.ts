@@ -61,6 +61,7 @@ export async function useEverything(
   client.release();
   const answers = listen(t, "relay-settled");
   const relay = createRelay({
+    producer: "shop",
     store,
     destinations: {
       there: ({ id }) => (id.startsWith("bad") ? refused(new Error("no such account")) : sent()),

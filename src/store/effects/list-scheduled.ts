@@ -3,6 +3,7 @@ import { openErrors } from "../quarantine/quarantine-row.ts";
 import { waitingColumns, type WaitingRow } from "../queue/list-waiting.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { comparable, isRowId } from "../safe-text.ts";
+import { allSlots } from "./producers.ts";
 
 /** By waiting_scheduled: the first rows of each slot, and of these the first ones. It begins again if the row `$2` is gone. */
 const scheduledSql = `
@@ -12,7 +13,7 @@ with last as materialized (
 select ${waitingColumns}
   from inbox.waiting w
  where w.position = any (array(
-   select f.position from last cross join generate_series(0, 63) s (slot)
+   select f.position from last cross join ${allSlots("$1::text")}
     cross join lateral (select w.position, w.due_at from inbox.waiting w
                          where w.queue = $1::text and w.slot = s.slot and w.state = 'scheduled' and w.due_at >= last.due_at
                            and (w.due_at, w.position) > (last.due_at, last.position)

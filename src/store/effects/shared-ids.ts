@@ -1,6 +1,6 @@
 // An idempotency key is the id of its effect, but two producers may use the same id. So the first effect reserves the id at its
 // destination, and that of any other producer is sent under its digest. The choice is committed before the first attempt.
-import { descentOf } from "../../message/descent.ts";
+import { familyOf } from "../../message/descent.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Identity } from "../../message/message.ts";
 import { hexArray } from "../array.ts";
@@ -14,11 +14,7 @@ import type { TakenMessage } from "../queue/take.ts";
  * Their effects with one id are copies, so they must have one key.
  */
 export const familyDigest = (destination: string, { tenant, producer, id }: Identity): string =>
-  identityDigest(destinationQueue(destination), {
-    tenant,
-    producer: descentOf(producer)?.name ?? producer,
-    id,
-  });
+  identityDigest(destinationQueue(destination), { tenant, producer: familyOf(producer), id });
 
 /** In the order of `effect_key_reserves`, so that two relays cannot deadlock. */
 const reserveSql = `

@@ -4,6 +4,16 @@ import { numberArray, textArray } from "../array.ts";
 import { onlyValue, queryByIndex, transaction, type StoreCore } from "../connection.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 
+/** Of a producer at the destination `$1`. By producer_slots_pkey. */
+const firstSlot = (producer: string): string =>
+  `(select p.first_slot::int from inbox.producer_slots p where p.queue = $1::text and p.producer = ${producer}::text)`;
+
+/** One producer's effects for a destination. */
+export interface OwnEffects {
+  readonly destination: string;
+  readonly producer: string;
+}
+
 /** Stands for the next turn if none of the first effects can be taken now. */
 const passedOverMs = 10_000;
 
@@ -18,7 +28,7 @@ with turn as materialized (
 ), found as materialized (
   select turn.tenant, f.position from turn
    cross join lateral (
-         select d.position from generate_series(0, 63) s (slot)
+         select d.position from generate_series(${firstSlot("$5")}, ${firstSlot("$5")} + 63) s (slot)
           cross join lateral (select d.position from inbox.waiting d
                                where d.queue = $1::text and d.slot = s.slot and d.tenant = turn.tenant
                                  and d.state in ('ready', 'scheduled') and starts_with(d.queue, '>')
@@ -64,7 +74,7 @@ with first as materialized (
    cross join lateral (
          select l.* from (select w.position, w.slot, w.due_at, w.turn_from, w.message_key, w.attempts + w.deferrals as failures
                             from inbox.waiting w
-                           where w.queue = $1::text and w.tenant = t.tenant and w.due_at = w.held_until
+                           where w.queue = $1::text and w.tenant = t.tenant and w.due_at = w.held_until and w.slot / 64 * 64 = ${firstSlot("$6")}
                            order by w.position limit $2::int + 1000) l
           where l.slot <> all (array(select s.slot from inbox.slot s
                                       where s.queue = $1::text and s.leased_until > statement_timestamp()
@@ -86,7 +96,7 @@ const advanceSql = advanceSqlBy("l.position");
 /** The effects behind a failing one have not failed, but cannot be sent. */
 const isFirstOfKey = `not exists (
   select from inbox.waiting e
-   where e.queue = $1::text and e.message_key = l.message_key and e.holds_key
+   where e.queue = $1::text and e.message_key = l.message_key and e.holds_key and e.slot + 0 = l.slot
      and e.tenant >= t.tenant and (e.tenant, e.position) < (t.tenant, l.position) offset 0)`;
 const advanceLeastFailedSql = advanceSqlBy("l.failures, l.position", isFirstOfKey);
 
@@ -96,7 +106,7 @@ const advanceLeastFailedSql = advanceSqlBy("l.failures, l.position", isFirstOfKe
  */
 export async function holdBack(
   store: StoreCore,
-  destination: string,
+  { destination, producer }: OwnEffects,
   { waitsMs, most }: { readonly waitsMs: ReadonlyMap<string, number>; readonly most: number },
 ): Promise<readonly string[]> {
   const values = [
@@ -104,6 +114,7 @@ export async function holdBack(
     textArray([...waitsMs.keys()]),
     numberArray([...waitsMs.values()]),
     Math.ceil(most / waitsMs.size),
+    producer,
   ];
   const rows = await queryByIndex<{ tenant: string }>(store, holdSql, values);
   return rows.map(({ tenant }) => tenant);
@@ -126,7 +137,7 @@ const handValues = ({ workerId, lines }: RelayHand = { lines: [] }): readonly un
  */
 export async function advanceLines(
   store: StoreCore,
-  destination: string,
+  { destination, producer }: OwnEffects,
   { count, hand }: { readonly count: number; readonly hand?: RelayHand },
 ): Promise<number | undefined> {
   const queue = destinationQueue(destination);
@@ -138,6 +149,7 @@ export async function advanceLines(
       count,
       textArray(lines.map(({ tenant }) => tenant)),
       ...handValues(hand),
+      producer,
     ]),
   );
 }
@@ -145,7 +157,7 @@ export async function advanceLines(
 /** Also makes those `count` effects of these tenants' lines due that have failed least often. It looks at the first thousand of a line. */
 export async function advanceLeastFailed(
   store: StoreCore,
-  destination: string,
+  { destination, producer }: OwnEffects,
   {
     tenants,
     count,
@@ -157,6 +169,7 @@ export async function advanceLeastFailed(
     count,
     textArray(tenants),
     ...handValues(hand),
+    producer,
   ]);
 }
 

@@ -215,7 +215,7 @@ select ${waitingColumns}, w.slot, s.worker_id::text as "workerId", s.leased_unti
   left join lateral (select e.message_id, e.producer, q.id::text as entry
                        from inbox.waiting e
                        left join inbox.quarantine q on q.position = e.position and q.status = 'open'
-                      where e.queue = w.queue and e.message_key = w.message_key and e.tenant = w.tenant and e.holds_key
+                      where e.queue = w.queue and e.message_key = w.message_key and e.tenant = w.tenant and e.holds_key and e.slot + 0 = w.slot
                         and e.position < w.position
                       order by e.position limit 1) h on true
  where w.position = any (array(select m.position from inbox.message m where m.digest = $1::text::uuid

@@ -2,7 +2,7 @@ import { InboxError } from "../../errors.ts";
 import type { Fingerprint } from "../../message/fingerprint.ts";
 import { digestStem } from "../../message/identity.ts";
 import type { Identity } from "../../message/message.ts";
-import { query, transaction, type Connection, type StoreCore } from "../connection.ts";
+import { onlyValue, query, transaction, type Connection, type StoreCore } from "../connection.ts";
 import { convertedEffectMode } from "../converted-effect.ts";
 import { reserve } from "../ledger/reserve.ts";
 import { lookAgain } from "../queue/parked.ts";
@@ -72,12 +72,14 @@ update inbox.quarantine q
   from inbox.waiting w
  where q.id = $1::text::bigint and w.position = q.position`;
 
+const firstSlotSql = "select inbox.first_slot($1::text, $2::text)::int";
+
 /** The slots of the old and the new key, in the order in which everyone locks several slots. */
 const lockSlotsSql = `
 select from inbox.slot s
  where s.queue = $1::text
    and s.slot in ((select w.slot from inbox.waiting w where w.position = $2::text::bigint),
-                  inbox.slot_of($3::text, $4::text::uuid))
+                  $5::int + inbox.slot_of($3::text, $4::text::uuid))
  order by s.slot
    for no key update`;
 
@@ -89,7 +91,7 @@ update inbox.waiting w set holds_key = false
 
 const replaceSql = `
 update inbox.waiting w
-   set state = 'ready', attempts = 0, deferrals = 0, slot = inbox.slot_of($7::text, $2::text::uuid), digest = $2::text::uuid,
+   set state = 'ready', attempts = 0, deferrals = 0, slot = $14::int + inbox.slot_of($7::text, $2::text::uuid), digest = $2::text::uuid,
        tenant = $3::text, producer = $4::text, message_id = $5::text, message_type = $6::text, message_key = $7::text,
        fingerprint = decode($8::text, 'hex'), headers = $10::text, payload = $11::bytea, payload_key_id = $12::text,
        message_time = coalesce($13::text, w.message_time),
@@ -140,12 +142,24 @@ export async function repair(
       payload,
       keyId,
     ]);
-    void connection.rows(lockSlotsSql, [queue, position, key, digest]);
+    const firstSlot =
+      entry.destination === undefined
+        ? 0
+        : await onlyValue<number>(connection.rows(firstSlotSql, [queue, identity.producer]));
+    void connection.rows(lockSlotsSql, [queue, position, key, digest, firstSlot]);
     void connection.rows(releaseSql, [position, key, identity.tenant]);
     void lookAgain(connection, [position]);
     const { tenant, producer, id } = identity;
     const what = [digest, tenant, producer, id, type, key, fingerprint.digest, fingerprint.mode];
-    void connection.rows(replaceSql, [position, ...what, headers, payload, keyId, isoOf(request.time)]);
+    void connection.rows(replaceSql, [
+      position,
+      ...what,
+      headers,
+      payload,
+      keyId,
+      isoOf(request.time),
+      firstSlot,
+    ]);
     void connection.rows(placeSql, [digest, position, locked.digest]);
     void lookAgain(connection, [position]);
     return decision;

@@ -1,5 +1,6 @@
 import { nullableNumberArray, numberArray, textArray } from "../array.ts";
 import { query, queryCommitted, type Connection, type StoreCore } from "../connection.ts";
+import { ownSlots } from "../effects/producers.ts";
 import { destinationPausedSql } from "./pauses.ts";
 import { destinationQueue } from "./queue-name.ts";
 
@@ -22,13 +23,17 @@ export interface ReadBreaker extends StoredBreaker {
 /** The name of a row that is not stored. It is read with the breakers of a destination that someone has paused, which saves a statement. */
 export const pausedByOperator = "operator";
 
+/** The value of `breaker.queue` for the consumer or the `ownQueue` in `$1`. */
+const queueSql = `(select case when not starts_with(q.name, '>') then q.name when q.low = 0 then q.queue else q.queue || chr(1) || q.low end
+                     from ${ownSlots("array[$1::text]")})`;
+
 /** By `breaker_pkey`. A queue that has had no failure lately has no rows. */
 const readSql = `
 select b.name, b.version, b.state::text as state, greatest(0, b.age)::float8 as "ageMs",
        case when b.paused > 0 then b.paused end::float8 as "pausedForMs"
   from (select b.*, extract(epoch from statement_timestamp() - b.saved_at) * 1000 as age,
                extract(epoch from b.paused_until - statement_timestamp()) * 1000 as paused
-          from inbox.breaker b where b.queue = $1::text) b
+          from inbox.breaker b where b.queue = ${queueSql}) b
  where $2::float8 is null or b.age < $2::float8 or b.name = any ($3::text::text[])
 union all
 select '${pausedByOperator}', 0, '{}', 0, null where ${destinationPausedSql}`;
@@ -43,7 +48,7 @@ export const readBreakers = (
 /** By `breaker_pkey`, in one order for all. */
 const saveSql = `
 insert into inbox.breaker as b (queue, name, version, saved_at, paused_until, state)
-select $1::text, r.name, r.version, statement_timestamp(), statement_timestamp() + r.paused_ms * interval '1 millisecond', r.state::jsonb
+select ${queueSql}, r.name, r.version, statement_timestamp(), statement_timestamp() + r.paused_ms * interval '1 millisecond', r.state::jsonb
   from unnest($2::text::text[], $3::text::int[], $4::text::float8[], $5::text::text[]) as r (name, version, paused_ms, state)
  order by r.name
 on conflict (queue, name) do update
@@ -67,9 +72,12 @@ export async function saveBreakers(
   return saved.map(({ name }) => name);
 }
 
+/** The rows `b` of all producers at the destination whose queue is `$1`. */
+export const ofAllProducers = "b.queue >= $1::text and b.queue < $1::text || chr(2)";
+
 /** By `breaker_pkey`. */
 const liftSql = `
-update inbox.breaker set paused_until = null where queue = $1::text and paused_until > statement_timestamp()
+update inbox.breaker b set paused_until = null where ${ofAllProducers} and paused_until > statement_timestamp()
    and ($2::text is null or name in ('', 'asked') or state ->> 'tenant' = $2::text)
 returning 1`;
 

@@ -5,7 +5,7 @@ const behindSql = `
 select count(*)::int as count
   from (select from inbox.quarantine q
           join inbox.waiting own on own.position = q.position and own.holds_key
-          join inbox.waiting w on w.holds_key and w.state = 'behind' and w.queue = own.queue and w.tenant = own.tenant
+          join inbox.waiting w on w.holds_key and w.state = 'behind' and w.queue = own.queue and w.slot + 0 = own.slot and w.tenant = own.tenant
                               and w.message_key = own.message_key and w.position > own.position
          where q.id = $1::text::bigint
          limit $2::int) w`;

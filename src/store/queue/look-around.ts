@@ -21,7 +21,7 @@ const lookSql = `
 select b."dueInMs", ${pauseColumns},
        exists (select from inbox.quarantine q
                 where q.queue = $1::text and q.status = 'open' and q.reread_by is not null) as "hasUnread"
-  from (${backlogSql("array[$1::text]", notInHand)}) b`;
+  from (${backlogSql("(select $1::text as name, $1::text as queue, 0 as low, 63 as high) q", notInHand)}) b`;
 
 /** Finds out with one statement whether a consumer has anything to do. */
 export const lookAround = async (store: StoreCore, consumer: string): Promise<Look> =>

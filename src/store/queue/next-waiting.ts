@@ -1,12 +1,13 @@
 import { textArray } from "../array.ts";
 import { queryWithoutSort, type StoreCore } from "../connection.ts";
+import { allSlots } from "../effects/producers.ts";
 import { openWaiting, waitingColumns, type WaitingRow } from "./list-waiting.ts";
 import { queueOf, type QueueFilter } from "./queue-name.ts";
 import { readRouteNames } from "./route-names.ts";
 
-/** The first rows of each of the 64 slots, and of these the first ones. */
+/** The first rows of each slot, and of these the first ones. */
 const firstOf = (state: string, order: string): string => `
-  (select f.position from generate_series(0, 63) s (slot)
+  (select f.position from ${allSlots("$1::text")}
     cross join lateral (select w.position, w.due_at from inbox.waiting w
                          where w.queue = $1::text and w.slot between s.slot and s.slot and w.state = '${state}'
                          order by w.slot, ${order} limit $2::int) f

@@ -30,7 +30,7 @@ export const routeDecided = "coalesce(d.subject ->> 'route', '')";
 /** Whether the destination with the queue `$1` is paused. One probe of `decision_part_pause`. */
 export const destinationPausedSql = `
 coalesce((select d.kind = 'pause-destination' from inbox.decision d
-           where d.queue = $1::text and ${routeDecided} = '' and ${isAboutPart} order by d.id desc limit 1), false)`;
+           where d.queue = split_part($1::text, chr(1), 1) and ${routeDecided} = '' and ${isAboutPart} order by d.id desc limit 1), false)`;
 
 /** What is paused of a consumer. */
 export interface Pauses {

@@ -86,8 +86,8 @@ with recursive ${Object.entries(lists).map(queuesIn).join(", ")}, workers as (
 ), schedules as (
   select w.queue, min(${scheduleEvery("w")}) as every_ms from inbox.worker w where ${isLiveSchedule("w")} group by w.queue
 ), pauses as (
-  select p.queue, max(extract(epoch from p.paused_until - statement_timestamp()) * 1000) as paused_for
-    from inbox.breaker p where p.name in ('', 'asked') and p.paused_until > statement_timestamp() group by p.queue
+  select split_part(p.queue, chr(1), 1) as queue, max(extract(epoch from p.paused_until - statement_timestamp()) * 1000) as paused_for
+    from inbox.breaker p where p.name in ('', 'asked') and p.paused_until > statement_timestamp() group by 1
 ), names as (
   ${Object.keys(lists)
     .map((name) => `select queue from ${name} where queue is not null`)

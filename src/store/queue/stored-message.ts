@@ -17,7 +17,7 @@ export interface StoredMessage extends Claim {
 
 /** The right to process what is in a slot of a queue, for some time. Every write about it carries the lease. */
 export interface Lease {
-  /** 0 to 63. */
+  /** 0 to 63, or higher for the further producers at a destination. */
   readonly slot: number;
   /** A number, as text: it may pass 2^53. A later lease on the same slot has a higher one. */
   readonly token: string;

@@ -72,6 +72,8 @@ export interface TakeRequest {
   readonly maxBytes: number;
   /** Whose messages to take. Default: all. */
   readonly sources?: Sources | undefined;
+  /** For effects: the producer's part of the queue. */
+  readonly ownQueue?: string | undefined;
   /** For effects: the tenants whose effects to leave in the queue. */
   readonly passOver?: readonly string[] | undefined;
   /** The sources of all routes that share this worker's leases. It gives way to the processes of other routes. Default: all. */
@@ -153,7 +155,7 @@ export async function take(store: StoreCore, queue: string, request: TakeRequest
   const askedAt = performance.now();
   const { served = "all", topUp = { slots: [], number: 0, isInTurn: true } } = request;
   const values = [
-    queue,
+    request.ownQueue ?? queue,
     workerId,
     leaseMs,
     maxSlots,

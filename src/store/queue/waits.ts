@@ -1,4 +1,5 @@
 import { onlyValue, query, type StoreCore } from "../connection.ts";
+import { ownSlots, parkedTenant } from "../effects/producers.ts";
 import { sourcesParameter, type Sources } from "./routes.ts";
 
 /** The last block of positions: what is stored from now on is in a later one. */
@@ -14,22 +15,24 @@ const isAwaited =
  * `effect_bundle_pkey`, and of `waiting_line` for each parked key: what waits behind a quarantined message needs a decision.
  */
 const waitsSql = `
-select exists (select from generate_series(0, 63) as s (slot)
+select exists (select from generate_series(q.low, least(q.high, q.low + 63)) as s (slot)
                 where exists (select from inbox.waiting w
-                               where w.queue = $1::text and w.state = 'ready' and w.slot >= s.slot
+                               where w.queue = q.queue and w.state = 'ready' and w.slot >= s.slot
                                  and (w.slot, w.position) <= (s.slot, coalesce($2::text::bigint, 9223372036854775807)) offset 0))
     or exists (select from inbox.waiting w
-                where w.queue = $1::text and w.state = 'scheduled' and ${isAwaited}
+                where w.queue = q.queue and w.state = 'scheduled' and w.slot between q.low and q.high and ${isAwaited}
                   and w.position + 0 <= coalesce($2::text::bigint, 9223372036854775807))
     or exists (select from inbox.effect_bundle b
-                where b.queue = $1::text and b.position <= coalesce($2::text::bigint, 9223372036854775807))
+                where b.queue = q.queue and b.position <= coalesce($2::text::bigint, 9223372036854775807))
+    or exists (select from inbox.unsorted_queue u where u.queue = q.queue)
     or exists (select from inbox.parked_key k
-                where k.queue = $1::text and k.due_at < 'infinity'
+                where k.queue = q.queue and k.slot between q.low and q.high and k.due_at < 'infinity'
                   and (select w.state = 'behind' and w.position <= coalesce($2::text::bigint, 9223372036854775807)
                          from inbox.waiting w
-                        where w.queue = k.queue and w.message_key = k.message_key and w.tenant between k.tenant and k.tenant and w.holds_key
-                          and w.state <> 'ready'
-                        order by w.tenant, w.position limit 1)) as waits`;
+                        where w.queue = k.queue and w.message_key = k.message_key and w.tenant between ${parkedTenant} and ${parkedTenant}
+                          and w.slot + 0 = k.slot and w.holds_key and w.state <> 'ready'
+                        order by w.tenant, w.position limit 1)) as waits
+  from ${ownSlots("array[$1::text]")}`;
 
 /** The last position given out so far, for any queue: a number, as text. */
 export const lastPosition = (store: StoreCore): Promise<string> => onlyValue(query(store, lastPositionSql));

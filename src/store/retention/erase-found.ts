@@ -1,3 +1,4 @@
+import { parkedTenant } from "../effects/producers.ts";
 import { storableKey } from "../../message/check-message.ts";
 import { digestStem } from "../../message/identity.ts";
 import { textArray } from "../array.ts";
@@ -164,7 +165,7 @@ select k.queue, k.tenant, k.message_key from inbox.parked_key k where k.queue ${
 const freeKeysSql = `
 delete from inbox.parked_key k
  where (k.queue, k.tenant, k.message_key) in (select o.queue, o.tenant, o.message_key from json_populate_recordset(null::inbox.parked_key, $1::text::json) o)
-   and not exists (select from inbox.waiting w where w.queue = k.queue and w.message_key = k.message_key and w.tenant = k.tenant and w.holds_key)`;
+   and not exists (select from inbox.waiting w where w.queue = k.queue and w.message_key = k.message_key and w.tenant = ${parkedTenant} and w.holds_key)`;
 
 /** Erases the text or key from the filters of earlier decisions, and from the keys that no message holds any more. */
 export const eraseMentions = ({ store, names }: Place, { text, key }: EraseSearch): Promise<unknown> =>

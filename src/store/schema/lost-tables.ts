@@ -28,6 +28,7 @@ export const tablesByVersion = (): Readonly<Record<number, readonly string[]>> =
   27: ["route_tally"],
   30: ["inbox_history"],
   50: ["stretch"],
+  57: ["producer_slots", "unsorted_queue"],
 });
 
 /** Returns the tables of a schema at this version. */

@@ -232,7 +232,8 @@ create index waiting_tenant on inbox.waiting (queue, slot, tenant, coalesce(due_
 create index waiting_key on inbox.waiting (queue, message_key, tenant, (position + 0))
  where state in ('ready', 'scheduled') and message_key is not null and not starts_with(queue, '>');
 
--- The 64 slots of each queue. All messages with the same key are in one slot, and one worker at a time leases a slot.
+-- The 64 slots of each consumer, and of each producer at a destination. All messages with the same key are in one slot, and one
+-- worker at a time leases a slot.
 create table inbox.slot (
   queue             text collate "C" not null,
   slot              smallint not null,
@@ -284,10 +285,26 @@ create table inbox.slot (
   constraint slot_pkey primary key (queue, slot)
 ) with (fillfactor = 50);
 
+-- Where the effects of each producer wait for a destination: in the 64 slots from first_slot on. Only relays write it.
+create table inbox.producer_slots (
+  queue       text collate "C" not null,
+  producer    text collate "C" not null,
+  first_slot  smallint not null,
+  constraint producer_slots_pkey primary key (queue, producer)
+);
+
+-- A row says that effects of the queue may be in the slots of another producer. Nothing is handed out until sort_effects deletes it.
+create table inbox.unsorted_queue (
+  queue  text collate "C" not null,
+  id     uuid not null,
+  constraint unsorted_queue_pkey primary key (queue, id)
+);
+
 -- Keys with a failed message that is not settled. Claims store later messages of the tenant with this key behind it. The row is
 -- deleted when nothing with the key holds it any more.
 create table inbox.parked_key (
   queue        text collate "C" not null,
+  -- See the function parked_tenant.
   tenant       text collate "C" not null,
   message_key  text collate "C" not null,
   slot         smallint not null,
@@ -414,6 +431,7 @@ create table inbox.declared_route (
 -- What processes have learned from failures of a handler or a destination, for the next process. Only a failure creates a row.
 -- Deleting a row loses no message and no effect.
 create table inbox.breaker (
+  -- As in waiting. Each producer after the first at a destination has its own rows, with chr(1) and its first_slot added.
   queue         text collate "C" not null,
   -- For a consumer: the source. For a destination: empty for its outages, "asked" for the pause that it asked for, or a hash of
   -- one of its recipients.

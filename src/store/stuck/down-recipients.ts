@@ -1,5 +1,6 @@
 import { textArray } from "../array.ts";
 import { queryByIndex, type StoreCore } from "../connection.ts";
+import { ofAllProducers } from "../queue/breakers.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { failingSql, mostStuck } from "./failing.ts";
 
@@ -35,7 +36,7 @@ const breakersSql = `
 select b.state -> 'breaker' -> case when b.state -> 'beganAt' is null then 'inARow' else 'failed' end as digests,
        case when b.state -> 'beganAt' is not null then nullif(b.state ->> 'tenant', '') end as tenant, b.saved_at as "savedAt"
   from inbox.breaker b
- where b.queue = $1::text and b.name not in ('', 'asked') and b.state -> 'breaker' -> 'inARow' <> '[]'::jsonb
+ where ${ofAllProducers} and b.name not in ('', 'asked') and b.state -> 'breaker' -> 'inARow' <> '[]'::jsonb
  order by b.saved_at desc limit ${mostStuck + 1}`;
 
 /** A breaker keeps the last 12 digits of a digest. */

@@ -30,7 +30,7 @@ export interface Failing extends QueueFilter {
 /** By waiting_failing and attempt_digest. A message has no attempt for a failure that does not count. */
 const stored = (without: string): string => `
 select w.queue, 'attempt' as waits_for, w.source, w.tenant, w.producer, w.message_id, w.last_code as code, w.last_error as error,
-       w.last_failed_at as last_at, w.digest,
+       w.last_failed_at as last_at, w.digest, w.slot / 64 * 64 as first_slot,
        greatest(coalesce((select min(a.at) from inbox.attempt a where a.digest = w.digest and (w.source <> '(resend)' or a.position = w.position)),
                          case when w.deferrals = 1 then w.last_failed_at else w.stored_at end),
                 ${decidedAt("w.digest")}) as since
@@ -43,7 +43,7 @@ select w.queue, 'attempt' as waits_for, w.source, w.tenant, w.producer, w.messag
  * its last attempt. One that holds its lane counts until its next attempt is overdue, because its process may have died.
  */
 const awaited = (without: string): string => `
-select l.queue, case when l.held_until is null then 'sender' else 'attempt' end, l.source, l.tenant, l.producer, l.message_id, l.code, l.error, l.at, l.awaited,
+select l.queue, case when l.held_until is null then 'sender' else 'attempt' end, l.source, l.tenant, l.producer, l.message_id, l.code, l.error, l.at, l.awaited, 0,
        greatest(least(l.first_at, (select min(a.at) from inbox.attempt a where a.digest = l.awaited)), ${decidedAt("l.awaited")})
   from (select distinct on (a.awaited) a.*, min(a.at) over (partition by a.awaited) as first_at
           from (select a.queue, a.awaited, a.held_until, a.at, a.source, a.tenant, a.producer, a.message_id, a.code, a.error

@@ -1,3 +1,4 @@
+import { allSlots } from "../effects/producers.ts";
 import { decidedAt, runningQueues } from "./queue-names.ts";
 
 /**
@@ -5,7 +6,7 @@ import { decidedAt, runningQueues } from "./queue-names.ts";
  * effect_bundle_pkey.
  */
 export const allHeads = `
-select s.slot, h.source, h.digest, h.since from generate_series(0, 63) s (slot) cross join lateral (
+select s.slot, h.source, h.digest, h.since from ${allSlots("n.queue")} cross join lateral (
   (select w.source, w.digest, greatest(w.stored_at, w.last_failed_at, ${decidedAt("w.digest")}) as since from inbox.waiting w
     where w.queue = n.queue and w.slot between s.slot and s.slot and w.state = 'ready' order by w.slot, w.position limit 1)
   union all
@@ -68,7 +69,7 @@ const isArchived = `(
  * from one of their slots meanwhile, or still holds one and gets on.
  */
 export const overdueSql = (heads: string): string => `
-select h.queue, h.source, (extract(epoch from statement_timestamp() - min(h.since)) * 1000)::float8 as for_ms,
+select h.queue, h.source, h.slot / 64 * 64 as first_slot, (extract(epoch from statement_timestamp() - min(h.since)) * 1000)::float8 as for_ms,
        bool_or(exists (select from inbox.slot s
                         where s.queue = h.queue and s.slot = coalesce(h.slot, s.slot)
                           and case when ${isOnlyToppedUp} then false
@@ -77,4 +78,4 @@ select h.queue, h.source, (extract(epoch from statement_timestamp() - min(h.sinc
   join (select n.queue, h.slot, h.source, h.digest, greatest(h.since, n.resumed_at) as since
           from ${runningQueues} cross join lateral (${heads}) h) h on h.since < cut.at
  where not ${isArchived}
- group by h.queue, h.source`;
+ group by 1, 2, 3`;

@@ -1,5 +1,7 @@
+import { familyOf } from "../../message/descent.ts";
 import { textArray } from "../array.ts";
 import { queryByIndex, type StoreCore } from "../connection.ts";
+import { listUnserved } from "../effects/producers.ts";
 import { afterHomePauses } from "../many-schemas/home-pauses.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { queueColumns, queueOf, type QueueFilter } from "../queue/queue-name.ts";
@@ -34,6 +36,8 @@ export interface Stuck {
   readonly consumer: string | undefined;
   /** The destination's name. `undefined` for messages. */
   readonly destination: string | undefined;
+  /** The producer of the effects, if several producers have a destination of this name. */
+  readonly producer?: string | undefined;
   /** The routes of the messages. Missing until a route of the consumer has run, and with `reader`. */
   readonly routes?: readonly string[] | undefined;
   /**
@@ -67,18 +71,20 @@ interface Row extends Omit<Stuck, "cause"> {
 
 /** The count of an overdue queue is that of its scheduled rows that are due, by waiting_scheduled. Its ready ones are added later. */
 const stuckSql = (failing: string, heads: string): string => `
-select ${queueColumns("s.queue")}, s.waits_for as "waitsFor", s.n::int as count, s.for_ms as "forMs", s.source, s.sources, s.drains, s.error
+select ${queueColumns("s.queue")}, s.waits_for as "waitsFor", s.n::int as count, s.for_ms as "forMs", s.source, s.sources, s.drains, s.error,
+       (select case when max(p.first_slot) > 0 then min(p.producer) filter (where p.first_slot = s.first_slot) end
+          from inbox.producer_slots p where p.queue = s.queue) as producer
   from (select f.queue, f.waits_for, count(*) as n, max(f.for_ms) as for_ms, null as source, jsonb_agg(distinct f.source) as sources, false as drains,
-               (array_agg(f.error order by f.last_at desc) filter (where f.code = 'busy'))[1] as error
-          from (${failing}) f where f.for_ms > $2::float8 group by f.queue, f.waits_for
+               (array_agg(f.error order by f.last_at desc) filter (where f.code = 'busy'))[1] as error, f.first_slot
+          from (${failing}) f where f.for_ms > $2::float8 group by f.queue, f.waits_for, f.first_slot
         union all
         select o.queue, 'turn',
-               (select count(*) from (select from generate_series(0, 63) s (slot)
+               (select count(*) from (select from generate_series(coalesce(o.first_slot, 0), coalesce(o.first_slot, 0) + 63) s (slot)
                                        cross join lateral (select from inbox.waiting w
                                                             where w.queue = o.queue and w.slot = s.slot and w.state = 'scheduled'
                                                               and w.due_at < statement_timestamp() limit ${mostStuck + 1}) w
                                        limit ${mostStuck + 1}) due),
-               o.for_ms, o.source, jsonb_build_array(o.source), o.drains, null
+               o.for_ms, o.source, jsonb_build_array(o.source), o.drains, null, o.first_slot
           from (${overdueSql(heads)}) o) s
  order by s.for_ms desc`;
 
@@ -118,11 +124,19 @@ async function findStored(
   if (rows.length === 0) return [];
   const [queues, unrouted] = [await queueStatus(store, mostStuck + 1), await listUnrouted(store)];
   const routes = await readRouteNames(store);
+  const unserved = rows.some(({ producer }) => producer !== undefined) ? await listUnserved(store) : [];
   const found = new Map<string, { readonly oldest: Stuck; readonly sources: string[] }>();
   for (const row of rows) {
     const queue = queues.find((one) => queueOf(one) === queueOf(row));
-    const stuck = explained(row, queue, unrouted);
-    const name = `${row.waitsFor} ${queueOf(row)}`;
+    const isUnserved = unserved.some(
+      (one) => one.destination === row.destination && familyOf(one.producer) === familyOf(row.producer ?? ""),
+    );
+    const stuck = explained(
+      row,
+      queue && isUnserved ? { ...queue, workers: 0, calledEveryMs: undefined } : queue,
+      unrouted,
+    );
+    const name = `${row.waitsFor} ${queueOf(row)} ${row.producer}`;
     if (stuck === undefined) continue;
     if (!found.has(name)) found.set(name, { oldest: await withRecipients(store, stuck, queue), sources: [] });
     found.get(name)!.sources.push(...row.sources);
@@ -202,8 +216,16 @@ function explained(
   queue: QueueStatus | undefined,
   unrouted: readonly Unrouted[],
 ): Stuck | undefined {
-  const { consumer, destination, waitsFor, count, forMs } = row;
-  const stuck = { consumer, destination, waitsFor, count, forMs, cause: causeOf(row, queue) };
+  const { consumer, destination, producer, waitsFor, count, forMs } = row;
+  const stuck = {
+    consumer,
+    destination,
+    ...(producer && { producer }),
+    waitsFor,
+    count,
+    forMs,
+    cause: causeOf(row, queue),
+  };
   if (waitsFor !== "turn") return row.error === undefined ? stuck : { ...stuck, busy: row.error };
   // Workers take from the slots of such a source too, but only the messages of other sources.
   const skipped = unrouted.filter((one) => one.consumer === consumer);

@@ -10,6 +10,7 @@ import type { InTransaction } from "./heartbeat.ts";
 /** What a relay reports about one of its destinations. */
 export interface RelayReport {
   readonly destination: string;
+  readonly producer: string;
   readonly pausedForMs: number | undefined;
   /** Milliseconds since the last confirmation. */
   readonly lastSentMs: number | undefined;
@@ -128,18 +129,20 @@ export async function reportDestinations(
   inTransaction?: InTransaction,
 ): Promise<readonly ReportAnswer[]> {
   const texts = await Promise.all(
-    reports.map(async ({ pausedForMs, lastSentMs, sent, failed, inHand, lastError, rateLimited, forgot }) =>
-      JSON.stringify({
-        pausedForMs,
-        lastSentMs,
-        sent,
-        failed,
-        inHand,
-        rateLimited,
-        forgot,
-        lastError:
-          lastError === undefined ? undefined : await store.sealer.sealText(safeText(lastError, 1_024)),
-      }),
+    reports.map(
+      async ({ producer, pausedForMs, lastSentMs, sent, failed, inHand, lastError, rateLimited, forgot }) =>
+        JSON.stringify({
+          producer,
+          pausedForMs,
+          lastSentMs,
+          sent,
+          failed,
+          inHand,
+          rateLimited,
+          forgot,
+          lastError:
+            lastError === undefined ? undefined : await store.sealer.sealText(safeText(lastError, 1_024)),
+        }),
     ),
   );
   const values = [

@@ -27,16 +27,20 @@ select md5($2::text)::uuid, q.name, '(schedule)', statement_timestamp(), stateme
 on conflict (id, queue, source) do update
    set lease_until = excluded.lease_until, closed_at = excluded.closed_at, report = excluded.report`;
 
-/** Records that a scheduled call serves these queues, and comes again in `everyMs`. `taker`: the sources of a consumer's worker. */
+/** Records that a scheduled call serves these queues, and comes again in `everyMs`. `taker`: the sources of a consumer's worker. `producer`: that of a relay. */
 export async function noteSchedule(
   store: StoreCore,
   queues: readonly string[],
-  { everyMs, taker = { owns: [], takes: "all" } }: { readonly everyMs: number; readonly taker?: Taker },
+  {
+    everyMs,
+    taker = { owns: [], takes: "all" },
+    producer,
+  }: { readonly everyMs: number; readonly taker?: Taker; readonly producer?: string },
 ): Promise<void> {
   const values = [
     textArray(queues),
-    JSON.stringify(taker.takes),
-    JSON.stringify({ ...taker, everyMs, release: version }),
+    JSON.stringify(producer === undefined ? taker.takes : { producer }),
+    JSON.stringify({ ...taker, everyMs, producer, release: version }),
   ];
   await queryCommitted(store, noteSql, values);
 }

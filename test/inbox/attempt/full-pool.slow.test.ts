@@ -56,7 +56,12 @@ for (const [name, open] of [
     const hasStarted = gate();
     const handler: MessageHandler = ({ id }) => (id === "first" ? hasStarted.open() : sleep(9_000));
     const worker = inbox.work(handler, { workerLeaseMs: 3_000 });
-    const relay = createRelay({ store, logger, destinations: { mail: () => sent() } });
+    const relay = createRelay({
+      producer: "accounting",
+      store,
+      logger,
+      destinations: { mail: () => sent() },
+    });
     onTestEnd(t, async () => {
       await Promise.all([worker.stop(), relay.stop()]);
       await pool.end();

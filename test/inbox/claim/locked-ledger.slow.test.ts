@@ -21,7 +21,12 @@ async function lock(t: TestContext, pool: pg.Pool, table: string): Promise<() =>
 describe("tables that cannot be used", { concurrency: 2 }, () => {
   test("a locked ledger shows in log and health, and work goes on afterwards", async (t) => {
     const { inbox, store, pool, logged, effects } = await testInbox(t);
-    const relay = createRelay({ store, logger: keepLog().logger, destinations: { mail: () => sent() } });
+    const relay = createRelay({
+      producer: "accounting",
+      store,
+      logger: keepLog().logger,
+      destinations: { mail: () => sent() },
+    });
     onTestEnd(t, () => relay.stop());
     await relay.start();
     const run = runOf(t, inbox, recordEffect);

@@ -36,6 +36,7 @@ export async function survivesHang(t: Scope, { pool, healthy, busy, idle, hang }
   onTestEnd(t, async () => void (await run.stop()));
   const mailed = new Set<string | null>();
   const relay = createRelay({
+    producer: "accounting",
     store,
     logger,
     destinations: { mail: (one) => (mailed.add(one.text()), sent()) },

@@ -24,6 +24,7 @@ test("one relay sends the effects of all schemas, also of those that are new", a
   const arrived: string[] = [];
   let [opened, running, most] = [0, 0, 0];
   const relay = createRelay({
+    producer: "accounting",
     store,
     logger,
     destinations: {

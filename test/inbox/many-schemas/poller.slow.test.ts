@@ -155,6 +155,7 @@ test("a relay retries the effects of one schema while another is locked, and has
   const unlock = await lockTenant(t, pool, "a");
   const calls: (string | null)[] = [];
   const relay = createRelay({
+    producer: "accounting",
     store,
     logger,
     destinations: { mail: (effect) => (calls.push(effect.text()) === 1 ? again("not now") : sent()) },
@@ -178,7 +179,7 @@ test("a relay sends the effects of a schema that was dropped and created again",
     });
   const calls: (string | null)[] = [];
   const mail = (effect: Effect) => (calls.push(effect.text()), sent());
-  const relay = createRelay({ store, logger, destinations: { mail } });
+  const relay = createRelay({ producer: "accounting", store, logger, destinations: { mail } });
   await ask("before");
   await relay.start();
   onTestEnd(t, () => relay.stop());
@@ -207,7 +208,7 @@ test("a pause that a destination asks for holds for all schemas, until an operat
     calls.push(effect.text());
     return calls.length === 1 ? again("too many", { pauseMs: hourMs }) : sent();
   };
-  const relay = createRelay({ store, logger, destinations: { mail } });
+  const relay = createRelay({ producer: "accounting", store, logger, destinations: { mail } });
   await relay.start();
   onTestEnd(t, () => relay.stop());
   await request("a");
@@ -240,7 +241,7 @@ test("a connection is replaced when it has sent very many different statements t
 test("a relay that cannot look at a schema from its start is paused until it can", async (t) => {
   const { pool, store, logger } = await setUp(t, ["a"]);
   await pool.query("alter table tenant_a.slot rename to former_slot");
-  const relay = createRelay({ store, logger, destinations: { mail: () => sent() } });
+  const relay = createRelay({ producer: "accounting", store, logger, destinations: { mail: () => sent() } });
   await relay.start();
   onTestEnd(t, () => relay.stop());
   await until(() => relay.health()["mail"]!.state === "paused");

@@ -101,12 +101,20 @@ export const effectOperations: Operations = {
     const allowed = async (name: string) => (await ration(store, limit, [{ name, count: 2 }]))[0]!.allowed;
     await openDestination(store, "limited");
     await takeEffects(store, "limited", { passOver: ["a"] });
-    await holdBack(store, "limited", { waitsMs: new Map([["a", 0]]), most: 100 });
-    await advanceLeastFailed(store, "limited", { tenants: ["a"], count: 1 });
+    await holdBack(
+      store,
+      { destination: "limited", producer: "orders" },
+      { waitsMs: new Map([["a", 0]]), most: 100 },
+    );
+    await advanceLeastFailed(
+      store,
+      { destination: "limited", producer: "orders" },
+      { tenants: ["a"], count: 1 },
+    );
     return [
       await allowed("a"),
       await allowed("b"),
-      (await advanceLines(store, "limited", { count: 1 })) !== undefined,
+      (await advanceLines(store, { destination: "limited", producer: "orders" }, { count: 1 })) !== undefined,
     ];
   },
 };

@@ -59,6 +59,7 @@ export const usersText: Readonly<Record<string, Readonly<Record<string, Protecti
   message: identity,
   message_closed: identity,
   parked_key: { tenant: id, message_key: mention },
+  producer_slots: { producer: id },
   quarantine: {
     ...identity,
     message_key: label,
@@ -114,6 +115,7 @@ export const ownText: Readonly<Record<string, string>> = {
   message_closed: ledger,
   migration: "name oldest_release",
   parked_key: "queue",
+  producer_slots: "queue",
   quarantine:
     "status queue fingerprint fingerprint_mode code error_group handler_version repaired_fingerprint repaired_mode " +
     "original_key_id repaired_key_id delivery_fingerprint",
@@ -131,6 +133,7 @@ export const ownText: Readonly<Record<string, string>> = {
   stretch: "table_name",
   tally: "consumer outcome",
   timeline: "server",
+  unsorted_queue: "queue",
   waiting: "queue state payload_key_id fingerprint_mode fingerprint last_code source overtaken_as",
   worker: "queue source release failing_routes process",
 };

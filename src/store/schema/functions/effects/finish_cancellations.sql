@@ -26,7 +26,7 @@ begin
       end if;
     end if;
     update inbox.parked_key k set due_at = looked_at
-     where k.queue = queue_name and k.tenant = one.tenant and k.message_key = one.message_key;
+     where k.queue = queue_name and k.tenant = inbox.parked_tenant(one.tenant, slot_number) and k.message_key = one.message_key;
     delete from inbox.cancellation c where c.queue = queue_name and c.slot = slot_number and c.id = one.id;
   end loop;
 end

@@ -17,6 +17,7 @@ declare
   blocks bigint[];
   added uuid[];
   conflict uuid;
+  firsts jsonb;
 begin
   if proof <> transaction_timestamp()::text then
     raise exception 'Two statements ran in two transactions.' using errcode = '25P01';
@@ -32,10 +33,12 @@ begin
   )
   select array_agg(new.digest) into added from new;
   if added is not null then
+    select jsonb_object_agg(e.queue || chr(1) || e.producer, inbox.first_slot(e.queue, e.producer)) into firsts
+      from (select distinct * from unnest(queues, producers)) as e (queue, producer);
     insert into inbox.waiting
       (position, queue, slot, state, holds_key, due_at, expires_at, digest, tenant, producer, message_id, message_key,
        message_type, message_time, headers, payload, payload_key_id)
-    select inbox.position_in(blocks, e.n), e.queue, inbox.slot_of(e.key, e.digest),
+    select inbox.position_in(blocks, e.n), e.queue, (firsts -> (e.queue || chr(1) || e.producer))::smallint + inbox.slot_of(e.key, e.digest),
            case when e.delay is null then 'ready' else 'scheduled' end, e.delay is not null and e.key is not null,
            requested_at + e.delay * interval '1 millisecond', requested_at + e.lifetime * interval '1 millisecond',
            e.digest, e.tenant, e.producer, e.id, e.key, e.type,

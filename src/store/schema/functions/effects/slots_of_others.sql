@@ -20,8 +20,8 @@ begin
       select lag(p.name || chr(1), 1, '') over (order by p.name collate "C") as low, p.name as high
         from unnest(array_append(passed, null)) as p (name)
     )
-    select n.slot::smallint from generate_series(0, 63) as n (slot)
-     where (select true from gaps g
+    select n.slot::smallint from inbox.slot n
+     where n.queue = queue_name and (select true from gaps g
              where case when g.high is null
                         then (select true from effects e where e.slot = n.slot and e.tenant >= g.low and e.due <= looked_at
                                order by e.tenant, e.due limit 1)

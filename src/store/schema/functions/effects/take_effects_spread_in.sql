@@ -1,6 +1,6 @@
 -- As take_spread, for a destination. Takes the ready effects of all slots with four statements. Calls take_spread if it meets
 -- anything else: a retry or delay that is due, a held key, a cancellation, a lease that ran out, or another relay.
--- only_slot: the four statements read no other slot. Null: all. may_have_deadline: if false, deadlines has no row for the effect.
+-- queue_name and only_slot: as for own_slots. may_have_deadline: if false, deadlines has no row for the effect.
 create or replace function inbox.take_effects_spread_in(
   queue_name text, worker uuid, lease_ms int, most_slots int, most_rows int, most_bytes bigint, done_slots smallint[],
   done_tokens bigint[], passed text[], slot_rows int, oldest_first bool, only_slot smallint
@@ -27,17 +27,24 @@ declare
   -- As in take_spread.
   arrived constant bigint := case when pg_catalog.pg_current_xact_id_if_assigned() is null
                                   then coalesce(pg_catalog.pg_sequence_last_value('inbox.position'::regclass), 0) else 0 end;
-  low constant smallint := coalesce(only_slot, 0);
-  high constant smallint := coalesce(only_slot, 63);
+  taker constant text := queue_name;
+  producer_name constant text := nullif(substr(taker, length(split_part(taker, chr(1), 1)) + 2), '');
+  low smallint;
+  high smallint;
   seen record;
   locked bigint;
   lease bigint;
   lease_end timestamptz;
   newest xid8;
 begin
+  queue_name := split_part(taker, chr(1), 1);
   <<at_once>>
   begin
     exit at_once when passed is not null or cardinality(done_slots) > 0 or most_rows < 1;
+    select * into low, high from inbox.own_slots(taker, only_slot);
+    if low is null then
+      return;
+    end if;
     for pass in 1..2 loop
       started := clock_timestamp();
       minute_ago := started - interval '1 minute';
@@ -67,10 +74,10 @@ begin
         select b.position from inbox.effect_bundle b where b.queue = queue_name order by b.position limit 1
       ), chosen as materialized (
         -- An effect in the first bundle may have the same key as one behind it, and goes first.
-        select f.slot, f.has_suspects, w.place, w.position, w.bytes
+        select f.slot, f.has_suspects, w.place, w.position, w.producer, w.bytes
           from free f
          cross join lateral (
-           select w.ctid as place, w.position, octet_length(w.headers) + coalesce(octet_length(w.payload), 0) as bytes
+           select w.ctid as place, w.position, w.producer, octet_length(w.headers) + coalesce(octet_length(w.payload), 0) as bytes
              from inbox.waiting w
             where w.queue = queue_name and w.state = 'ready' and (w.slot, w.position) >= (f.slot, f.ready_from) and w.slot <= f.slot
             order by w.slot, w.position limit least(most_rows, slot_rows)) w
@@ -91,11 +98,12 @@ begin
       )
       select c.size, c.places, c.positions, v.slots, v.versions, v.wholes, v.settleds, v.hands,
              (select b.position from bundle b) as bundle,
-             coalesce(c.bytes > most_bytes or c.has_suspects, false) or v.leases > most_slots
+             coalesce(c.bytes > most_bytes or c.has_suspects or c.has_others, false) or v.leases > most_slots
              or exists (select from slots s where s.is_broken)
-             or exists (select from inbox.cancellation n where n.queue = queue_name)
+             or exists (select from inbox.cancellation n where n.queue = queue_name and n.slot / 64 between low / 64 and high / 64)
+             or exists (select from inbox.unsorted_queue u where u.queue = queue_name)
              or case when exists (select from inbox.waiting w
-                                   where w.queue = queue_name and w.state = 'scheduled'
+                                   where w.queue = queue_name and w.state = 'scheduled' and w.slot between low and high
                                      and w.due_at >= (select min(f.due_from) from free f))
                      then exists (select from free f
                                    where (select w.due_at from inbox.waiting w
@@ -114,7 +122,7 @@ begin
                      else false end as needs_care
         into seen
         from (select count(*) as size, array_agg(c.place) as places, array_agg(c.position) as positions, sum(c.bytes) as bytes,
-                     bool_or(c.has_suspects) as has_suspects
+                     bool_or(c.has_suspects) as has_suspects, bool_or(c.producer <> producer_name) as has_others
                 from chosen c) c,
              (select count(v.hand) as leases, array_agg(v.slot) as slots, array_agg(v.version) as versions,
                      array_agg(v.whole) as wholes, array_agg(v.settled) as settleds, array_agg(v.hand) as hands
@@ -158,7 +166,7 @@ begin
                             where h.message_key is not null
                               and (select o.position from inbox.waiting o
                                     where o.queue = queue_name and o.message_key = h.message_key and o.holds_key
-                                      and o.tenant between h.tenant and h.tenant
+                                      and o.tenant between h.tenant and h.tenant and o.slot + 0 = h.slot
                                     order by o.tenant, o.position limit 1) <= h.position);
       exit at_once when not found;
     end if;
@@ -188,7 +196,7 @@ begin
   end;
   return query
     select t.*, true
-      from inbox.take_spread(queue_name, worker, lease_ms, most_slots, most_rows, most_bytes, done_slots, done_tokens, passed,
+      from inbox.take_spread(taker, worker, lease_ms, most_slots, most_rows, most_bytes, done_slots, done_tokens, passed,
                              slot_rows, oldest_first) t;
 end
 $$;

@@ -9,6 +9,7 @@ as $$
 declare
   one record;
   requested_time text;
+  first smallint;
 begin
   select b.position + e.n - 1 as position, b.requested_at, e.tenant, e.producer, (b.keys::text[])[e.n] as key,
          (b.types::text[])[e.n] as type, (b.times::text[])[e.n] as time, (b.headers::text[])[e.n] as headers,
@@ -26,9 +27,10 @@ begin
   on conflict (digest) do nothing;
   if found then
     requested_time := coalesce(one.time, inbox.iso_time(one.requested_at));
+    first := inbox.first_slot(queue_name, one.producer);
     insert into inbox.waiting
       (position, stored_at, digest, queue, slot, tenant, producer, message_id, message_key, message_type, message_time, headers, payload)
-    values (one.position, one.requested_at, identity, queue_name, inbox.slot_of(one.key, identity), one.tenant, one.producer,
+    values (one.position, one.requested_at, identity, queue_name, first + inbox.slot_of(one.key, identity), one.tenant, one.producer,
             effect_id, one.key, one.type, requested_time, one.headers, one.payload);
   end if;
 end

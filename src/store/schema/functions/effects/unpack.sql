@@ -14,6 +14,7 @@ declare
   added uuid[];
   conflicts uuid[];
   in_conflict bigint[];
+  first smallint;
   unpacked integer := 0;
 begin
   while unpacked < most loop
@@ -47,10 +48,12 @@ begin
          cross join lateral (select f.fingerprint from inbox.effect f where f.digest = e.digest offset 0) f
          where not inbox.same_payload(f.fingerprint, coalesce(substr(sha256(decode(e.payload, 'base64')), 1, 16), '')));
     end if;
+    -- All effects of a bundle have one producer.
+    first := inbox.first_slot(queue_name, (bundle.producers::text[])[1]);
     insert into inbox.waiting
       (position, stored_at, digest, queue, slot, tenant, producer, message_id, message_key, message_type, message_time,
        headers, payload)
-    select bundle.position + e.n - 1, bundle.requested_at, e.digest, queue_name, inbox.slot_of(e.key, e.digest), e.tenant,
+    select bundle.position + e.n - 1, bundle.requested_at, e.digest, queue_name, first + inbox.slot_of(e.key, e.digest), e.tenant,
            e.producer, e.id, e.key, e.type, coalesce(e.time, inbox.iso_time(bundle.requested_at)), e.headers,
            decode(e.payload, 'base64')
       from unnest(digests, bundle.tenants::text[], bundle.producers::text[], bundle.ids::text[], bundle.keys::text[],

@@ -24,9 +24,9 @@ begin
     begin
       -- A relay locks slots and then rows. In the other order, look_again below would deadlock with it.
       perform from inbox.slot s
-        where (s.queue, s.slot) in (select o.consumer, inbox.slot_of(o.message_key, o.digest) from inbox.inbox_history o where o.digest = any (digests)
+        where (s.queue, s.slot % 64) in (select o.consumer, inbox.slot_of(o.message_key, o.digest) from inbox.inbox_history o where o.digest = any (digests)
                                     union all
-                                    select o.queue, o.slot from inbox.waiting o
+                                    select o.queue, o.slot % 64 from inbox.waiting o
                                      where o.position = any (array(select e.position from inbox.effect e where e.digest = any (digests))))
         order by s.queue, s.slot for no key update;
       -- The first two as in resend_effects.
@@ -71,7 +71,7 @@ begin
     last_outcome := case when h.may_have_arrived then 'ambiguous' else 'failed' end;
     insert into inbox.attempt (at, position, digest, queue, outcome, tenant, producer, message_id, code, result)
     values (now_at, f.position, h.digest, h.consumer, last_outcome, h.tenant, h.producer, h.message_id, 'renewed', 'not accepted');
-    new_slot := inbox.slot_of(h.message_key, h.digest);
+    new_slot := inbox.first_slot(h.consumer, h.producer) + inbox.slot_of(h.message_key, h.digest);
     -- It gets its old position and holds its key, so that it goes before the later effects that still wait.
     insert into inbox.waiting
       (position, queue, slot, state, holds_key, due_at, expires_at, digest, tenant, producer, message_id, message_key, message_type,

@@ -42,7 +42,7 @@ begin
                        else 'queued' end;
     continue when is_dry_run or answers[n] <> 'queued';
     new_position := inbox.position_in(blocks, n);
-    new_slot := inbox.slot_of(h.message_key, h.digest);
+    new_slot := inbox.first_slot(h.consumer, h.producer) + inbox.slot_of(h.message_key, h.digest);
     if known.requested_at is not null then
       update inbox.effect f set position = new_position where f.digest = h.digest;
     else

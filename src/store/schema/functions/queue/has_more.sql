@@ -26,7 +26,7 @@ begin
       order by w.due_at limit 1),
     (select true from inbox.parked_key k
       where k.queue = queue_name and k.slot = slot_number and k.due_at >= from_time and k.due_at <= looked_at and k.due_at < 'infinity'
-        and inbox.line_of(k.tenant, k.message_key, 0) <> all (busy)
+        and inbox.line_of(substr(k.tenant, length(inbox.parked_tenant('', slot_number)) + 1), k.message_key, 0) <> all (busy)
       order by k.due_at limit 1),
     (select true from inbox.cancellation c where c.queue = queue_name and c.slot = slot_number and c.position <> all (hand) limit 1),
     false);

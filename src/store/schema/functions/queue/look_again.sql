@@ -24,10 +24,10 @@ begin
             from inbox.waiting w where w.position = any (positions) group by w.queue, w.slot) moved
    where s.queue = moved.queue and s.slot = moved.slot;
   for parked in
-    select distinct w.queue, w.tenant, w.message_key from inbox.waiting w
+    select distinct w.queue, inbox.parked_tenant(w.tenant, w.slot) as tenant, w.message_key from inbox.waiting w
      where w.position = any (positions)
        and (select k.due_at from inbox.parked_key k
-             where k.queue = w.queue and k.tenant = w.tenant and k.message_key = w.message_key) > looked_at
+             where k.queue = w.queue and k.tenant = inbox.parked_tenant(w.tenant, w.slot) and k.message_key = w.message_key) > looked_at
   loop
     update inbox.parked_key k set due_at = looked_at
      where k.queue = parked.queue and k.tenant = parked.tenant and k.message_key = parked.message_key and k.due_at > looked_at;

@@ -24,6 +24,7 @@ declare
   keys integer := 0;
   -- Each parked key costs three statements, so not many more are moved on than can be taken.
   most_keys constant integer := least(500, greatest(32, 2 * most));
+  tenant_from constant integer := length(inbox.parked_tenant('', slot_number)) + 1;
   parked record;
   seen record;
   blocked bigint[];
@@ -37,7 +38,7 @@ begin
   for parked in
     select k.tenant, k.message_key, k.due_at from inbox.parked_key k
      where k.queue = queue_name and k.slot = slot_number and k.due_at >= from_time and k.due_at <= looked_at
-       and k.due_at < 'infinity' and (busy is null or inbox.line_of(k.tenant, k.message_key, 0) <> all (busy))
+       and k.due_at < 'infinity' and (busy is null or inbox.line_of(substr(k.tenant, tenant_from), k.message_key, 0) <> all (busy))
      order by k.due_at limit most_keys
   loop
     -- Citus has no generic plan for some of the statements that move keys. The setting ends with this function.
@@ -207,7 +208,7 @@ begin
     ), obstacles as materialized (
       select l.chosen,
              (select w.position from inbox.waiting w
-               where w.queue = queue_name and w.message_key = l.message_key and w.holds_key
+               where w.queue = queue_name and w.message_key = l.message_key and w.holds_key and w.slot + 0 = slot_number
                  and w.tenant >= l.tenant and (w.tenant, w.position) < (l.tenant, l.last)
                  and (w.state <> 'ready' or w.source <> all (sources)) and w.position <> all (l.chosen)
                order by w.tenant, w.position limit 1) as position
@@ -217,7 +218,8 @@ begin
       from obstacles o cross join unnest(o.chosen) as c (position)
      where c.position > o.position;
     for parked in
-      select distinct o.tenant, o.message_key from inbox.waiting o where o.position = any (positions) and o.holds_key::int = 1
+      select distinct inbox.parked_tenant(o.tenant, slot_number) as tenant, o.message_key from inbox.waiting o
+       where o.position = any (positions) and o.holds_key::int = 1
     loop
       update inbox.parked_key k set due_at = looked_at
        where k.queue = queue_name and k.tenant = parked.tenant and k.message_key = parked.message_key
@@ -235,7 +237,7 @@ begin
       returning w.tenant, w.message_key
     )
     insert into inbox.parked_key (queue, tenant, message_key, slot, due_at)
-    select distinct queue_name, t.tenant, t.message_key, slot_number, looked_at from turned t
+    select distinct queue_name, inbox.parked_tenant(t.tenant, slot_number), t.message_key, slot_number, looked_at from turned t
     on conflict (queue, tenant, message_key) do nothing;
     positions := array(select unnest(positions) except select unnest(blocked));
     if cardinality(positions) > 0 then

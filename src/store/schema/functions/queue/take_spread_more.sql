@@ -5,6 +5,7 @@
 -- It also tops up the slots that the worker leases and names as its own, with rows of lines that are not busy. hand: all its rows in
 -- these slots. busy_keys: tenant, chr(1) and key of each busy line, in busy_slots. served: the sources of all routes that share these
 -- leases. With null, the worker never gives way to the process of another route. only_slot: it searches no other slot. Null: all.
+-- For a destination, queue_name is as for own_slots.
 create or replace function inbox.take_spread_more(
   queue_name text, worker uuid, lease_ms int, most_slots int, most_rows int, most_bytes bigint, done_slots smallint[],
   done_tokens bigint[], sources text[], slot_rows int, oldest_first bool, own_slots smallint[], own_tokens bigint[],
@@ -31,8 +32,8 @@ declare
   arrived constant bigint := case when pg_catalog.pg_current_xact_id_if_assigned() is null
                                   then coalesce(pg_catalog.pg_sequence_last_value('inbox.position'::regclass), 0) else 0 end;
   -- Ranges, because with "= any" the planner may read all slots, and under an old snapshot all their versions.
-  low constant smallint := coalesce(only_slot, 0);
-  high constant smallint := coalesce(only_slot, 63);
+  low smallint := coalesce(only_slot, 0);
+  high smallint := coalesce(only_slot, 63);
   done_low smallint;
   done_high smallint;
   bundle bigint;
@@ -55,6 +56,10 @@ declare
   full_hand boolean := false;
   unfinished boolean := false;
 begin
+  if is_destination then
+    select * into low, high from inbox.own_slots(queue_name, only_slot);
+    queue_name := split_part(queue_name, chr(1), 1);
+  end if;
   if most_rows > 0 and only_slot is null then
     perform inbox.follow_clock(queue_name, lease_ms);
   end if;
@@ -180,7 +185,16 @@ begin
                               case when free.whole then 0 else held.ready_from end,
                               case when free.whole then '-infinity' else held.due_from end, sources, busy, kept, skip_to);
       if is_destination and cardinality(work.positions) > 0 then
-        work.positions := inbox.lock_to_send(work.positions);
+        -- After the search, so that it sees what was committed before these effects. A request that ran during the migration has left no note.
+        if exists (select from inbox.unsorted_queue u where u.queue = queue_name)
+           or exists (select from inbox.waiting w
+                       where w.position = any (work.positions)
+                         and (select p.first_slot from inbox.producer_slots p
+                               where p.queue = queue_name and p.producer = w.producer) is distinct from free.slot / 64 * 64) then
+          insert into inbox.unsorted_queue (queue, id) values (queue_name, worker) on conflict do nothing;
+          work.positions := '{}';
+        end if;
+        work.positions := nullif(inbox.lock_to_send(work.positions), '{}');
       end if;
       if free.whole or held.whole_at is null then
         held.whole_at := started;
