@@ -1,4 +1,7 @@
+import { InboxError } from "../errors.ts";
+import { showValue } from "../util/show-value.ts";
 import type { Message } from "./message.ts";
+import { requestHeader } from "./stored-webhook.ts";
 
 /** Headers that hold credentials, in lower case. */
 export const credentialHeaders: readonly string[] = [
@@ -8,16 +11,47 @@ export const credentialHeaders: readonly string[] = [
   "x-api-key",
 ];
 
+// PostgreSQL reads these two patterns too.
+const secretWords =
+  "token|secret|passw(or)?d|credential|jwt|(api|access|auth|functions|subscription)[-_]?key";
+const secretEndings = "auth|authentication|authorization|cookie|bypass|verif-hash";
+const secretName = new RegExp(`${secretWords}|(${secretEndings})$`, "i");
+
 /** Whether the name of a header or a query parameter is that of a credential. `key` alone is not, because it also names ids and types. */
-export const looksSecret = (name: string): boolean =>
-  /token|secret|passw(or)?d|credential|jwt|(api|access|auth|functions|subscription)[-_]?key|(auth|authentication|authorization|cookie|bypass|verif-hash)$/i.test(
-    name,
+export const looksSecret = (name: string): boolean => secretName.test(name);
+
+/** Whether a header must stay out of what is shown, exported or logged. With a signature, a reader could send a webhook again. */
+export const isSecretHeader = (name: string, redactHeaders: readonly string[] = []): boolean =>
+  looksSecret(name) ||
+  /signature|hmac/i.test(name) ||
+  redactHeaders.some((one) => one.toLowerCase() === name.toLowerCase());
+
+/** Drops credentials. A receiver has done so for a webhook already, and has left the headers that only look secret. */
+export function withoutCredentials(headers: Message["headers"]): Message["headers"] {
+  const drops = (name: string): boolean =>
+    requestHeader in headers ? credentialHeaders.includes(name.toLowerCase()) : looksSecret(name);
+  if (!Object.keys(headers).some(drops)) return headers;
+  return Object.fromEntries(Object.entries(headers).filter(([name]) => !drops(name)));
+}
+
+/** A regular expression for PostgreSQL that finds credentials and these headers in stored headers. Its first group ends before the value. */
+export function storedSecretsPattern(redactHeaders: readonly string[] = []): string {
+  const listed = redactHeaders.map((name) => `|${name.replace(/[^\w-]/g, '[^"]')}`).join("");
+  return String.raw`([{,] ?"([^"]*((${secretWords})[^"]*|${secretEndings})${listed})": ?)"([^"\\]|\\.)*"`;
+}
+
+/** What the history of a destination has in place of a credential. The function keep_effects writes it. */
+export const notKept = "(not kept)";
+
+/** Marks a destination whose options may supply a credential. It calls `lostCredential` itself. */
+export const addsHeaders: unique symbol = Symbol.for("transactional-inbox.adds-headers") as never;
+
+/** Returns the error for an effect from a history that lacks a credential. */
+export function lostCredential({ headers }: Pick<Message, "headers">): InboxError | undefined {
+  const name = Object.keys(headers).find((one) => headers[one] === notKept);
+  if (name === undefined) return undefined;
+  return new InboxError(
+    "not-stored",
+    `The history does not keep the secret header ${showValue(name)}, so the effect was not sent. Set it in the headers of an HTTP destination and retry, or give admin.repair the headers.`,
   );
-
-const isCredential = (name: string): boolean => credentialHeaders.includes(name.toLowerCase());
-
-/** Drops those headers. A receiver has done so for a webhook already, but a broker's message may still have some. */
-export const withoutCredentials = (headers: Message["headers"]): Message["headers"] =>
-  Object.keys(headers).some(isCredential)
-    ? Object.fromEntries(Object.entries(headers).filter(([name]) => !isCredential(name)))
-    : headers;
+}

@@ -1,7 +1,7 @@
 import { InboxError, invalidOption } from "../errors.ts";
 import { pointerTree } from "../message/json-pointer.ts";
 import { readJson } from "../message/json-document.ts";
-import { looksSecret } from "../message/credential-headers.ts";
+import { isSecretHeader } from "../message/credential-headers.ts";
 import { requestHeader, unsignedHeader } from "../message/stored-webhook.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
 import { hide, mask, putBack } from "./hidden-parts.ts";
@@ -26,6 +26,9 @@ export interface RedactionOptions {
    * JSON pointers (RFC 6901) of redacted parts of payloads. `*` stands for every member or item.
    *
    * @remarks
+   * Their values are masked in the errors of handlers and destinations, before those are stored, logged or passed to your code. A value
+   * of up to seven characters is masked only as a whole word, and one of up to two only in quotes or parentheses.
+   *
    * It also covers a destination's response, and JSON in its errors. There, `/card/number` hides every field `number`, at any depth. A
    * response that is not a JSON object or a list of objects is hidden as a whole. A search reads an error only up to its first hidden
    * field.
@@ -33,7 +36,10 @@ export interface RedactionOptions {
    * If you set it, Adyen's unsigned fields are hidden too.
    */
   readonly redact?: readonly string[] | undefined;
-  /** Names of redacted headers. Headers with credentials always are, such as authorization, cookie, and each name with "token", "secret" or "password". */
+  /**
+   * Names of further secret headers. They are hidden, masked in errors, and left out of exports and of a destination's history. Credentials
+   * always are, such as authorization, cookie, and each name with "token", "secret" or "password". Signatures are always hidden.
+   */
   readonly redactHeaders?: readonly string[] | undefined;
 }
 
@@ -56,7 +62,7 @@ export function createRedaction({ redact = [], redactHeaders = [] }: RedactionOp
   // Pointers cannot reach into this header, and it holds parts of the same event.
   const withPayload = root.children.size > 0 ? [unsignedHeader] : [];
   // Earlier releases have stored the URL of a webhook with all of its query.
-  const names = new Set([requestHeader, ...withPayload, ...redactHeaders].map((name) => name.toLowerCase()));
+  const names = [requestHeader, ...withPayload, ...redactHeaders];
   return {
     namesParts: root.children.size > 0,
     payload(text) {
@@ -76,10 +82,7 @@ export function createRedaction({ redact = [], redactHeaders = [] }: RedactionOp
     },
     headers: (headers) =>
       Object.fromEntries(
-        Object.entries(headers).map(([name, value]) => [
-          name,
-          looksSecret(name) || names.has(name.toLowerCase()) ? "***" : value,
-        ]),
+        Object.entries(headers).map(([name, value]) => [name, isSecretHeader(name, names) ? "***" : value]),
       ),
   };
 }

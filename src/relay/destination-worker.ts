@@ -133,6 +133,7 @@ export class DestinationWorker {
       });
     this.#sender = new Sender({
       settings,
+      hidden: context.store.hidden,
       hand: this.#hand,
       recipients: this.#recipients,
       gate: guard.gate,

@@ -1,9 +1,8 @@
 import { Option, type Command } from "commander";
-import type { Admin } from "../../operate/admin-types.ts";
 import type { QuarantineGroup } from "../../store/quarantine/list-quarantine.ts";
 import type { QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";
 import type { QuarantineRow } from "../../store/quarantine/quarantine-row.ts";
-import { storeCommand, withStore, type StoreOptions } from "../command.ts";
+import { storeCommand, withStore, type Opened, type StoreOptions } from "../command.ts";
 import type { Io } from "../io.ts";
 import { wholeNumber } from "../flags/options.ts";
 import { addFilter, allEntries, filterOf } from "../flags/quarantine-filter.ts";
@@ -16,6 +15,8 @@ import {
   withTenant,
   type RowsOutput,
 } from "../output/table.ts";
+import { isSecretHeader } from "../../message/credential-headers.ts";
+import { requestHeader } from "../../message/stored-webhook.ts";
 import { exportedEvent } from "../../message/formats/exported.ts";
 
 interface Options extends QuarantineFilter, StoreOptions {
@@ -30,7 +31,7 @@ An entry is created each time a message or an effect goes to quarantine.
 
 --bodies prints each message as a CloudEvent that "inbox run" can read, so you
 can process it in another database, for example. The output includes tenants and
-headers, and nothing is redacted.
+hidden fields, but neither secret headers nor the URL of a webhook.
 
 Examples:
   $ inbox quarantine list --groups
@@ -52,11 +53,11 @@ export const quarantineListCommand = (io: Io): Command =>
     .option("--limit <n>", "the maximum number of lines to print", wholeNumber(1, 1_000), 100)
     .option("--after <id>", "continue after this entry")
     .action((options: Options) =>
-      withStore(io, options, async ({ admin }) => {
+      withStore(io, options, async ({ admin, store }) => {
         const { groups, limit, after, json } = options;
         const filter = filterOf(options);
         const output = { json, none: "Nothing in quarantine matches." };
-        if (options.bodies) return printBodies(io, admin, filter);
+        if (options.bodies) return printBodies(io, { admin, store }, filter);
         if (groups) {
           const rows = await admin.groupQuarantine(filter, limit);
           if (json || rows.length === 0) printRows(io, rows, { ...output, cells: groupCells });
@@ -75,7 +76,13 @@ export const quarantineListCommand = (io: Io): Command =>
  * Entries as CloudEvents, oldest first, so that the order of each key holds. Payloads are exact: base64 keeps every byte, and with
  * it the fingerprint.
  */
-async function printBodies(io: Io, admin: Admin, filter: QuarantineFilter): Promise<void> {
+async function printBodies(
+  io: Io,
+  { admin, store }: Pick<Opened, "admin" | "store">,
+  filter: QuarantineFilter,
+): Promise<void> {
+  const isSecret = (name: string): boolean =>
+    name === requestHeader || isSecretHeader(name, store.hidden?.redactHeaders);
   let left = 0;
   for (const entryId of await allEntries(admin, filter)) {
     const entry = await admin.entry(entryId);
@@ -84,7 +91,8 @@ async function printBodies(io: Io, admin: Admin, filter: QuarantineFilter): Prom
       continue;
     }
     const { messageId: id, producer = "", body } = entry;
-    const event = exportedEvent({ ...entry, id, producer, headers: body.headers, payload: body.payload });
+    const headers = Object.fromEntries(Object.entries(body.headers).filter(([name]) => !isSecret(name)));
+    const event = exportedEvent({ ...entry, id, producer, headers, payload: body.payload });
     await io.write(`${event}\n`);
   }
   if (left > 0) io.say(`${counted(left, "entry", "entries")} without an id or a payload left out.`);

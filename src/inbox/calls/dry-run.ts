@@ -1,6 +1,7 @@
 import { aFlag, checkOptions } from "../../util/options/option-rules.ts";
 import { codeOf, InboxError } from "../../errors.ts";
 import { errorToStore, withoutSecrets } from "../../message/error-text.ts";
+import { errorHider } from "../../message/hide-in-errors.ts";
 import { isRejected } from "../../message/message.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { blameOf } from "../attempt/blame.ts";
@@ -117,10 +118,16 @@ export async function dryRun(
   const item = itemFor(context, message);
   const ignored = ignoring(context, item);
   if (ignored === true) return { answer: { kind: "done" }, statements: [], effects: [] };
-  if (ignored !== false) return { answer: failed(context, ignored), statements: [], effects: [] };
+  const hide = errorHider(
+    [message],
+    context.store.hidden,
+    options.values ? [] : ["error", "reason", "result"],
+  );
+  if (ignored !== false) return { answer: hide(failed(context, ignored)), statements: [], effects: [] };
   for (;;) {
     const tried = await dryRunOnce(context, item, options);
-    if (tried !== "again") return tried;
+    if (tried !== "again")
+      return { ...tried, answer: hide(tried.answer), statements: tried.statements.map(hide) };
   }
 }
 

@@ -1,4 +1,5 @@
 import { InboxError } from "../../errors.ts";
+import { errorHider } from "../../message/hide-in-errors.ts";
 import { showValue } from "../../util/show-value.ts";
 import { inTurn, outsideHandlers } from "../../orm/handler-scope.ts";
 import { markWaiter } from "../../util/awaited.ts";
@@ -103,11 +104,12 @@ async function runInOrder(
   if (skipped.length > 0) await Promise.race([Promise.all(skipped), over]);
 }
 
-async function runOne({ settings, name }: LaneContext, { call, item }: CommitCallback): Promise<void> {
+async function runOne({ settings, name, store }: LaneContext, { call, item }: CommitCallback): Promise<void> {
   try {
     // A lazy query is sent by its `then`, which must not count as a call of a handler either.
     await outsideHandlers(() => Promise.resolve(call()));
-  } catch (error) {
+  } catch (thrown) {
+    const { error } = errorHider(item ? [item.message] : [], store.hidden)({ error: thrown });
     const subject = item === undefined ? "a batch" : `message ${showValue(item.id)}`;
     const text = `Consumer ${showValue(name.consumer)} applied ${subject}, but its afterCommit callback failed and is not called again: ${settings.log.textOf(error)}`;
     settings.log.repeated("error", "afterCommit", text);
