@@ -1,4 +1,6 @@
 import { InboxError, invalidOption } from "../../errors.ts";
+import { addsHeaders, lostCredential } from "../../message/credential-headers.ts";
+import { errorHider } from "../../message/hide-in-errors.ts";
 import { again, isAnswer, isRefused, refused, type Answer } from "../../relay/answer.ts";
 import { defaultTimeoutMs } from "../../relay/destination-settings.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
@@ -29,8 +31,8 @@ import {
 
 /**
  * A failed attempt is `ambiguous`, except after 307, 308, 401, 403, 407, 408, 421, 423, 425, 429, and 503 with
- * `Retry-After`. The relay follows 307 and 308 up to three times, never from https to http, and judges the last
- * response.
+ * `Retry-After`. The relay follows 307 and 308 up to three times, but never to another scheme, host or port, and judges
+ * the last response.
  *
  * @remarks
  * The payload is the body, and the CloudEvent's attributes are `ce-…` headers. `ce-id` has the effect's own id, even if
@@ -85,7 +87,7 @@ export interface HttpDestinationOptions extends DeliveryOptions {
     | ((effect: Effect) => string | readonly string[] | PromiseLike<string | readonly string[]>)
     | undefined;
   /**
-   * Whether redirects, and URLs that a function returns, may lead to private addresses: this machine, a private network, or
+   * Whether URLs that a function returns may lead to private addresses: this machine, a private network, or
    * the services of a cloud provider. A fixed `url` may always do that. Default false.
    */
   readonly allowPrivateAddresses?: boolean | undefined;
@@ -124,6 +126,8 @@ export interface Preset {
 }
 
 const maxRedirects = 3;
+const otherOrigin =
+  "The server redirects to another origin, which is not followed. If you trust it, change url.";
 /** Without a tenant or `recipientOf`, a recipient may stand for many customers. */
 const longestSharedPauseMs = 300_000;
 
@@ -204,18 +208,17 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
       ...call,
       publicOnly: fixedUrl === undefined && !allowPrivateAddresses,
     };
+    const lost = lostCredential(request);
+    if (lost !== undefined) throw lost;
     for (let redirects = 0; ; redirects++) {
       const answer = await client.send(request);
+      if (answer.status < 300) return answer;
       const next =
         redirects < maxRedirects && preset === undefined ? redirectOf(answer, request.url) : undefined;
-      if (next === undefined) return answer;
-      let { headers: sent } = request;
-      if (next.origin !== request.url.origin) {
-        // The headers of the options, such as credentials, are meant for the first host only.
-        const { authorization: _a, cookie: _c, ...others } = requestHeaders(effect, {}, plain);
-        sent = { ...others, ...signature };
-      }
-      request = { ...request, url: next, headers: sent, publicOnly: !allowPrivateAddresses };
+      // A server may quote the credentials that it refuses.
+      if (next === undefined) return errorHider([request], {}, ["body"])(answer);
+      if (next.origin !== request.url.origin) return { ...answer, body: otherOrigin };
+      request = { ...request, url: next };
     }
   }
 
@@ -241,6 +244,7 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
   return {
     ...options,
     sendsIdAsKey: true,
+    ...{ [addsHeaders]: true },
     concurrency: connections,
     timeoutMs,
     recipientOf: options.recipientOf ?? (typeof url === "function" ? recipientByUrl(url) : undefined),
@@ -260,11 +264,10 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
 const mayBeAboutHeaders = ({ status }: HttpAnswer, effect: Effect): boolean =>
   status === 431 || ((status === 400 || status === 413) && traceLength(effect) > 4_096);
 
-/** Returns where a redirect leads, if the request may follow it: 307 and 308 keep method and body. */
+/** Returns where a redirect leads, if it keeps method and body. */
 function redirectOf({ status, headers: { location } }: HttpAnswer, from: URL): URL | undefined {
   if ((status !== 307 && status !== 308) || typeof location !== "string") return undefined;
-  const next = URL.canParse(location, from.href) ? new URL(location, from) : undefined;
-  return from.protocol === "https:" && next?.protocol !== "https:" ? undefined : next;
+  return URL.parse(location, from.href) ?? undefined;
 }
 
 /** A lookup that finds no secret must not lead to a request without a signature. */

@@ -319,26 +319,23 @@ test("connections stay open, and as many are used as were allowed", async (t) =>
   assert.ok(connections() <= 3, `${connections()} connections`);
 });
 
-test("redirects keep method and body, do not carry credentials elsewhere, and end", async (t) => {
-  const target = await testServer(t, ok);
+test("redirects keep method, body and credentials, stay within their origin, and end", async (t) => {
+  const other = await testServer(t, ok);
+  const places: Record<string, string> = { "/loop": "/loop", "/old": "/new" };
   const first = await testServer(t, (response, { url }) => {
-    response.writeHead(url === "/see" ? 303 : 307, { location: url === "/loop" ? "/loop" : target.url });
-    response.end();
+    if (url === "/new") response.writeHead(200).end();
+    else response.writeHead(url === "/see" ? 303 : 307, { location: places[url!] ?? other.url }).end();
   });
-  const options = {
-    headers: { authorization: "Bearer x", "x-api-key": "y" },
-    secret,
-    allowPrivateAddresses: true,
-  };
-  const hook = client(t, { ...options, url: first.url });
-  assert.equal(kindOf(await hook({ headers: { cookie: "c", own: "stays" } })), "sent");
-  const [{ method, headers, body }] = target.seen as [Seen];
-  assert.deepEqual([method, body, headers["own"]], ["POST", "{}", "stays"]);
-  assert.deepEqual(
-    [headers["authorization"], headers["x-api-key"], headers["cookie"]],
-    [undefined, undefined, undefined],
-  );
+  const options = { headers: { authorization: "Bearer x" }, secret };
+  assert.equal(kindOf(await client(t, { ...options, url: new URL("/old", first.url) })()), "sent");
+  const { method, headers, body } = first.seen[1]!;
+  assert.deepEqual([method, body, headers["authorization"]], ["POST", "{}", "Bearer x"]);
   new Webhook(secret).verify(body, headers as Record<string, string>);
+
+  const away = await client(t, { ...options, url: first.url, allowPrivateAddresses: true })();
+  assert.ok(isAgain(away));
+  assert.deepEqual([away.status, away.ambiguous, other.seen], [307, false, []]);
+  assert.match(String(away.error), /another origin.*change url/);
 
   const loop = await client(t, { ...options, url: new URL("/loop", first.url) })();
   assert.deepEqual([kindOf(loop), loop.status], ["again", 307]);
@@ -363,7 +360,7 @@ test("no redirect and no URL of a stranger leads to a private address, however i
       response.end();
     });
     const redirected = await client(t, { url: redirecting.url })();
-    assert.ok(isRefused(redirected), name);
+    assert.deepEqual([kindOf(redirected), redirected.status], ["again", 308], name);
   }
   assert.deepEqual(inside.seen, []);
   // A connection that was allowed serves nothing that is not.

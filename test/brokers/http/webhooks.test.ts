@@ -34,18 +34,19 @@ const send = (destination: Destination, more: Parameters<typeof taken>[0] = {}) 
   destination.deliver!(effectOf("there", taken(more)), { signal: AbortSignal.timeout(20_000) });
 
 test("a plain request has the user's headers, the content type, the key and signatures, also after a redirect", async (t) => {
-  const { url, seen } = await receiver(t);
-  const moved = await receiver(t, (response) => response.writeHead(307, { location: url }).end());
+  const { url, seen } = await receiver(t, (response) =>
+    response.writeHead(response.req.url === "/old" ? 307 : 200, { location: "/" }).end(),
+  );
   const headers = { "Content-Type": "application/json", "x-own": "1", "ce-id": "mine", ce_kind: "a b" };
   const effect = { headers, key: "k", type: "paid", time: new Date(0) };
   await send(httpDestination({ url, plain: true }), effect);
-  await send(httpDestination({ url: moved.url, plain: true, ...local }), effect);
+  await send(httpDestination({ url: `${url}/old`, plain: true }), effect);
   await send(webhookDestination({ endpoint: () => ({ url, secret }), plain: true, ...local }), effect);
   const { "Content-Type": type, ...own } = headers;
   const plain = { ...own, "content-type": type, "content-length": "2", "idempotency-key": '"m1"' };
-  const { "webhook-id": _i, "webhook-timestamp": _t, "webhook-signature": _s, ...unsigned } = seen[2]!;
-  assert.deepEqual([seen[0], seen[1], unsigned], [plain, plain, plain]);
-  new Webhook(secret).verify("{}", seen[2] as Record<string, string>);
+  const { "webhook-id": _i, "webhook-timestamp": _t, "webhook-signature": _s, ...unsigned } = seen[3]!;
+  assert.deepEqual([seen[0], seen[2], unsigned], [plain, plain, plain]);
+  new Webhook(secret).verify("{}", seen[3] as Record<string, string>);
   assert.throws(() => httpDestination({ url, plain: "false" as never }), /plain must be/);
 });
 
