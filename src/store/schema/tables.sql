@@ -425,6 +425,11 @@ create table inbox.declared_route (
   keeps_effects       boolean,
   -- For a destination: the producer of the effects of its consumer.
   producer            text collate "C",
+  -- For a destination: the pattern of the headers that stay out of its history, and the pattern that the cleanup has applied to older rows.
+  secret_headers      text collate "C",
+  scrubbed_headers    text collate "C",
+  -- Whether the process that last reported the route has payloadKeys.
+  encrypts            boolean,
   constraint declared_route_pkey primary key (consumer, source)
 ) with (fillfactor = 50);
 

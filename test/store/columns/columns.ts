@@ -101,7 +101,7 @@ export const ownText: Readonly<Record<string, string>> = {
   decided_entry:
     "queue status code fingerprint fingerprint_mode repaired_fingerprint repaired_mode delivery_fingerprint",
   decision: "kind queue",
-  declared_route: "consumer source route applied producer",
+  declared_route: "consumer source route applied producer secret_headers scrubbed_headers",
   effect: "fingerprint",
   effect_bundle: "queue",
   entity: "consumer",

@@ -15,7 +15,7 @@ begin
   -- Row by row, because Citus has no generic plan for an insert that selects.
   for e in
     select w.*, case when v.outcome = 'rejected' then 'discarded' else v.outcome end as outcome,
-           case when v.outcome = 'rejected' then 'the relay, because its endpoint is gone' else who end as ended_by, keeper.source as keeper,
+           case when v.outcome = 'rejected' then 'the relay, because its endpoint is gone' else who end as ended_by, keeper.source as keeper, keeper.secret_headers,
            coalesce(w.fingerprint, (select substr(f.fingerprint, 1, 16) from inbox.effect f where f.digest = w.digest), '') as print,
            (select k.shares_id from inbox.effect_key k where k.digest = w.digest) as shares_id,
            case when v.outcome = 'sent' or is_lost then true
@@ -25,7 +25,7 @@ begin
      cross join lateral (select w.* from inbox.waiting w where w.position = v.position offset 0) w
      -- Consumers may share a destination, and each decides for its own effects and those of its corrections. The effects of a
      -- producer that is not a consumer enter the longest history.
-     cross join lateral (select d.source, d.keeps_effects from inbox.declared_route d
+     cross join lateral (select d.source, d.keeps_effects, d.secret_headers from inbox.declared_route d
                           where d.consumer = w.queue
                             and (d.producer in (w.producer, split_part(w.producer, '#', 1))
                                  or d.keeps_effects and not exists (select from inbox.retention r where r.consumer = w.producer offset 0))
@@ -35,6 +35,7 @@ begin
      order by w.position
   loop
     ended_at := ended_at + interval '1 microsecond';
+    e.headers := coalesce(regexp_replace(e.headers, e.secret_headers, '\1"(not kept)"', 'gi'), e.headers);
     if e.outcome = 'expired' then
       -- A renewal may have extended it just too late. The next one must find it.
       e.expires_at := least(e.expires_at, ended_at);
