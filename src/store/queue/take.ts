@@ -24,6 +24,8 @@ export interface TakenMessage extends StoredMessage, InHand {
   readonly expiresAt?: number | undefined;
   /** When an effect was first sent, by the same clock, not counting attempts before a decision about it. */
   readonly firstTriedAt?: number | undefined;
+  /** Until when a provider will recognize a repeat of an effect that may have arrived, by the same clock. */
+  readonly repeatableUntil?: number | undefined;
   /** Whether an earlier attempt to send an effect may have arrived. */
   readonly mayHaveArrived?: boolean | undefined;
   /** Since it was stored or requested, in milliseconds. */
@@ -116,7 +118,8 @@ const withDeadlines = (call: string): string => `
 with taken as materialized (
   select ${columns}, may_have_deadline
     from ${call} t)
-select t.*, d.left_ms as "leftMs", d.tried_ms as "triedMs", d.unclear
+select t.*, d.left_ms as "leftMs", d.tried_ms as "triedMs", d.unclear,
+       case when d.unclear then inbox.repeatable_ms(t."position"::bigint) end as "repeatableMs"
   from taken t
   left join inbox.deadlines(array(select "position"::bigint from taken where may_have_deadline),
                             array(select "position"::bigint from taken where suspect)) d on d.effect = t."position"`;
@@ -146,6 +149,7 @@ interface TakenRow
   readonly fingerprintMode: FingerprintMode | undefined;
   readonly leftMs?: number | undefined;
   readonly triedMs?: number | undefined;
+  readonly repeatableMs?: number | undefined;
   readonly unclear?: boolean | undefined;
 }
 
@@ -247,6 +251,7 @@ async function toMessage(
     expired: row.expired,
     expiresAt: row.leftMs === undefined ? undefined : askedAt + row.leftMs,
     firstTriedAt: row.triedMs === undefined ? undefined : askedAt - row.triedMs,
+    repeatableUntil: row.repeatableMs === undefined ? undefined : askedAt + row.repeatableMs,
     mayHaveArrived: row.unclear,
     waitedMs: row.waitedMs,
     digest: row.digest,

@@ -1,0 +1,24 @@
+-- Passes on the result of send, or fails as send does if one of these effects is cancelled. It does not run if all effects were new.
+create or replace function inbox.refuse_cancelled(known text, digests uuid[])
+returns text
+language plpgsql strict
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  one uuid;
+  effect inbox.waiting;
+begin
+  foreach one in array digests loop
+    select w.* into effect from inbox.waiting w where w.position = (select f.position from inbox.effect f where f.digest = one);
+    continue when exists (select from inbox.attempt a where a.digest = one and a.outcome = 'sent');
+    if exists (select from inbox.cancellation c
+                where c.queue = effect.queue and c.slot = effect.slot and c.position = effect.position and c.pending)
+       or exists (select from inbox.attempt a where a.digest = one and a.code = 'cancelled') then
+      raise exception 'An effect was cancelled before.' using errcode = '23505', detail = 'effect ' || one;
+    end if;
+  end loop;
+  return known;
+end
+$$;
