@@ -13,7 +13,7 @@ import { again, refused, sent, type Answer } from "./answer.ts";
 import type { DeliveryOptions, Destination } from "./destination.ts";
 import type { Effect } from "./effect.ts";
 import { tuned } from "../util/tuning.ts";
-import { destinationRules } from "./destination-rules.ts";
+import { destinationRules, repeatableAnyTime } from "./destination-rules.ts";
 import { anything, checkOptions, required, type OptionRules } from "../util/options/option-rules.ts";
 
 export interface InboxDestinationOptions extends DeliveryOptions {
@@ -71,7 +71,7 @@ export function inboxDestination(options: InboxDestinationOptions): Destination 
   });
 
   return {
-    ...options,
+    ...repeatableAnyTime(options),
     open: () => openSlots(store, [consumer]),
     async deliverBatch(effects): Promise<readonly Answer[]> {
       const messages = effects.map(messageOf);

@@ -9,7 +9,7 @@ import { answerWithin, within } from "../../util/within.ts";
 import { isTopic } from "./kafka-options.ts";
 import type { KafkaProducer, OutgoingRecord, SendFailure } from "./kafka-producer.ts";
 import { sendInOrder, type Outgoing } from "./send-in-order.ts";
-import { destinationRules } from "../../relay/destination-rules.ts";
+import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
 import {
   aFlag,
   aFunction,
@@ -88,7 +88,7 @@ export function kafkaDestination(options: KafkaDestinationOptions): Destination 
   }
 
   return {
-    ...options,
+    ...repeatableAnyTime(options),
     deliverBatch: (effects) => sendAllFitting(effects, sendBatch),
     async close() {
       await within(producer.close(), connectTimeoutMs).catch(ignore);

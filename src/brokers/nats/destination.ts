@@ -10,7 +10,7 @@ import type { NatsClosable, NatsHeaders, NatsPublishClient, NatsPublished } from
 import { aNatsName } from "./nats-options.ts";
 import { ownConnection } from "./own-connection.ts";
 import { tuned } from "../../util/tuning.ts";
-import { destinationRules } from "../../relay/destination-rules.ts";
+import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
 import { aFlag, anything, checkOptions, mustBe, required } from "../../util/options/option-rules.ts";
 
 export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeaders>
@@ -81,7 +81,7 @@ export function natsDestination<Headers extends NatsHeaders>(
 
   return {
     concurrency: 256,
-    ...options,
+    ...repeatableAnyTime(options),
     ...(own && { close: () => own.close() }),
     async deliver(effect) {
       let target: string;

@@ -1,6 +1,6 @@
 import { again, isSent, refused, sent, type Answer } from "../../relay/answer.ts";
 import type { PlainOption } from "../../relay/cloud-event.ts";
-import { destinationRules } from "../../relay/destination-rules.ts";
+import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { fitTrace } from "../../relay/fit-trace.ts";
@@ -59,7 +59,7 @@ export function pubsubDestination(options: PubsubDestinationOptions): Destinatio
   let connecting: Promise<Publisher> | undefined;
 
   return {
-    ...options,
+    ...repeatableAnyTime(options),
     async deliverBatch(effects, { signal }) {
       let publisher: Publisher;
       try {

@@ -11,7 +11,7 @@ import { outgoingMessage, type Envelope, type OutgoingMessage } from "./outgoing
 import { wireProperties, type RabbitmqProperties } from "./properties.ts";
 import { Publisher } from "./publisher.ts";
 import { tuned } from "../../util/tuning.ts";
-import { destinationRules } from "../../relay/destination-rules.ts";
+import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
 import { aFlag, anything, checkOptions, mustBe } from "../../util/options/option-rules.ts";
 
 type Target = string | ((effect: Effect) => string);
@@ -106,7 +106,7 @@ export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destin
 
   return {
     concurrency: 256,
-    ...options,
+    ...repeatableAnyTime(options),
     sendsIdAsKey: !plain,
     async deliver(effect) {
       try {

@@ -10,7 +10,7 @@ import { connectSqs, notAnswered, type SentEntry, type SqsApi, type SqsClient } 
 import { sqsEntry, type SizedEntry } from "./sqs-entry.ts";
 import { checkQueue } from "./sqs-options.ts";
 import { tuned } from "../../util/tuning.ts";
-import { destinationRules } from "../../relay/destination-rules.ts";
+import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
 import { aFlag, anything, checkOptions } from "../../util/options/option-rules.ts";
 
 export interface SqsDestinationOptions extends PlainOption, DeliveryOptions {
@@ -81,7 +81,7 @@ export function sqsDestination(options: SqsDestinationOptions): Destination {
   }
 
   return {
-    ...options,
+    ...repeatableAnyTime(options),
     deliverBatch: (effects, { signal }) => sendAllFitting(effects, (list) => sendBatch(list, signal)),
   };
 }
