@@ -1,3 +1,4 @@
+import { addsHeaders } from "../message/credential-headers.ts";
 import { Permits } from "../util/permits.ts";
 import { destinationSettings, sharedCalls, type MaybeShared } from "./destination-settings.ts";
 import type { DeliverFunction, DeliveryContext, Destination } from "./destination.ts";
@@ -32,6 +33,7 @@ export function shareDestination(name: string, given: Destination | DeliverFunct
       rateLimit: real.rateLimit,
       [sharedCalls]: new Permits(concurrency),
       sendsIdAsKey: real.sendsIdAsKey,
+      ...(addsHeaders in real && { [addsHeaders]: true }),
       ...(batches
         ? { deliverBatch: (effects, context) => inTurn(context, () => real.deliverBatch!(effects, context)) }
         : { deliver: (effect, context) => inTurn(context, () => settings.deliver(effect, context)) }),

@@ -1,6 +1,7 @@
 import { InboxError } from "../../errors.ts";
 import { computeFingerprint } from "../../message/fingerprint.ts";
 import { deliveryText, unreadFingerprint } from "../../message/formats/kept-delivery.ts";
+import { errorHider } from "../../message/hide-in-errors.ts";
 import type { RejectedMessage } from "../../message/message.ts";
 import { storedOrigin } from "../../message/origin.ts";
 import { firstDelay } from "../../queue/retry.ts";
@@ -33,9 +34,10 @@ export async function keepReceived(
   source: string,
 ): Promise<Processed<never>> {
   const { store, name, settings } = context;
-  const { code, text } = received.rejected;
+  const { code, text } = errorHider([received], store.hidden, ["text"])(received.rejected);
   try {
-    await quarantineMessage(store, name, withLetter(context, receivedInsert(received, source)));
+    const insert = { ...receivedInsert(received, source), error: text };
+    await quarantineMessage(store, name, withLetter(context, insert));
     return { outcome: "rejected", settle: "ack", error: new InboxError(code, text), attempts: 0 };
   } catch (error) {
     return {

@@ -1,4 +1,5 @@
 // Takes messages that were not simply applied through the steps examine, decide, record and finish. Every way in uses this one loop.
+import { errorHider } from "../../message/hide-in-errors.ts";
 import type { Doubtful, Known } from "../claim/known.ts";
 import { isStoreAway } from "../failure/classify-error.ts";
 import { giveBackEndings, knownEndings, type Hindered } from "../failure/give-back.ts";
@@ -12,7 +13,11 @@ import type { Quarantining, Recorded, Step } from "./steps.ts";
 
 /** Follows steps until their messages have ended, or must be tried again. Resolves with the batches to try next. Never rejects. */
 export async function conclude(context: LaneContext, first: Step): Promise<readonly Batch[]> {
+  const messages = first.batch.map(({ message }) => message);
+  const hide = errorHider(messages, context.store.hidden);
   for (let current = first; ;) {
+    // The error of a handler is classified as it was thrown. That step stores and reports nothing.
+    if (!("at" in current && current.at === "work")) current = hide(current);
     const { endings = [], step, next = [] } = await advance(context, current);
     finishAll(context, endings);
     if (step === undefined) return next;

@@ -143,6 +143,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       joined: false,
       returnsIgnored: false,
       sentHistory: false,
+      redacts: false,
       sendsWebhooks: false,
       deadLetters: false,
       letterHeaders: false,

@@ -77,6 +77,8 @@ export interface Setup {
   readonly history: boolean;
   /** Whether its destinations keep a history. */
   readonly sentHistory?: boolean;
+  /** Whether the consumer hides the cards and the amounts of its messages. */
+  readonly redacts?: boolean;
   /** Whether the routes send dead letters. */
   readonly deadLetters?: boolean;
   /** Whether those letters also have a header that the route names. */
@@ -189,6 +191,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     history: chance("history", 0.8),
     // The check needs the outcomes of effects, which are deleted with their ids.
     sentHistory: chance("sentHistory", 0.6) && !forgets,
+    redacts: isNewest && chance("redacts", 0.5),
     keylessInParallel: isNewest && chance("keylessInParallel", 0.5),
     deadLetters: chance("deadLetters", 0.6) && !forgets,
     letterHeaders: isNewest && chance("letterHeaders", 0.5),

@@ -125,6 +125,11 @@ export const features = {
       since: "0.13.0",
       ownCases: ["history,broken-release"],
     },
+    redact: {
+      consumer: { redact: ["/letter"], redactHeaders: ["tenant"] },
+      since: "0.13.0",
+      ownCases: ["history,broken-release"],
+    },
   },
   encryption: {
     clear: {},

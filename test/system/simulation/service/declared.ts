@@ -61,6 +61,7 @@ function definitionOf(materials: Materials): ConsumerDefinition {
     ...timing,
     ...(setup.tenants.length === 0 ? { schema: start.name } : schemasOf(start.name)),
     ...encryptionOf(setup),
+    ...(setup.redacts === true && { redact: ["/card", "/amount"] }),
     // A consumer has no option for this, and a history cannot wait for its usual 15 seconds.
     ...({ [tuning]: progressOf(setup) } as object),
     name,
