@@ -55,7 +55,7 @@ const retryable = {
 const final = {
   "invalid-option": "An option is missing or wrong. The message names the option, its rule and the value.",
   "invalid-handler":
-    "A handler tried to commit or to roll back, passed undefined to sql, wrote through the consumer's pool, used its ORM outside the transaction, ended inside a nested transaction, or returned a list with work that would not run. To undo changes, throw an error. Use the db that the handler gets.",
+    "A handler tried to commit or to roll back, passed undefined to sql, wrote through the consumer's pool, used its ORM outside the transaction, left out tenant in a call of a consumer's outbox, ended inside a nested transaction, or returned a list with work that would not run. To undo changes, throw an error. Use the db that the handler gets.",
   "invalid-result":
     "With keepResults, a handler returned something that JSON cannot hold, or too much. Its changes were rolled back, and the message is in quarantine.",
   "not-a-transaction":
@@ -102,7 +102,7 @@ const final = {
     "The list of sent messages contains something else, or changed while it was read. The message names the place. Nothing was compared.",
   "invalid-effect": "The effect cannot be sent. The message says what is wrong with it.",
   "effect-conflict":
-    "An effect with this id but another payload was asked for before. Nothing was added. Use another id for another effect.",
+    "An effect with this id was asked for before with another payload, or a handler has asked for a cancelled id. Nothing was added. Use another id for another effect.",
   "source-in-use": "A process still reads this source. Stop it, then retire the source.",
   "source-unknown":
     "No source with this name has reported progress for the consumer. See: npx --no-install inbox status",

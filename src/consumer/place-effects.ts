@@ -1,7 +1,8 @@
 import { InboxError } from "../errors.ts";
-import { asRequestedBefore } from "../inbox/handlers/effect-relatives.ts";
+import { asRequestedBefore, refusingCancelled } from "../inbox/handlers/effect-relatives.ts";
 import type { Requester } from "../inbox/handlers/former-names.ts";
 import { showValue } from "../util/show-value.ts";
+import { runningHandler } from "../orm/handler-task.ts";
 import type { Placed, PlaceEffects } from "../outbox/outbox-calls.ts";
 import type { StoreFacts } from "../store/connection.ts";
 import type { NamedEffect } from "../store/effects/effect-results.ts";
@@ -70,7 +71,10 @@ export function placeEffects(definition: ConsumerDefinition): PlaceEffects {
     for (const [own, given] of groups) {
       if (caller === "outbox.cancel") await beginHistory(tx, own.store, given[0]!.destination);
       const requested = given.map((effect) => ({ effect, item: undefined }));
-      placed.push({ store: own.store, given, effects: await asRequestedBefore(own, { query }, requested) });
+      const known = await asRequestedBefore(own, { query }, requested);
+      // Outside a handler, the caller may be retrying, and learns from `fresh` that nothing was added.
+      const effects = runningHandler() ? known.map((effect) => refusingCancelled(name, effect)) : known;
+      placed.push({ store: own.store, given, effects });
     }
     return placed;
   };

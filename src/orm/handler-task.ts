@@ -7,6 +7,8 @@ import type { Queries } from "./orm-kind.ts";
 export interface HandlerRun {
   /** `ended`: the handler has succeeded, and its transaction is still open. */
   readonly state: "running" | "ended" | "committed" | "rolled-back";
+  /** The tenant of its message, or any tenant in its batch. */
+  readonly tenant?: string;
   readonly tx: Queries & Pick<HandlerWatch, "isRefused" | "nextTick">;
   /** The transaction, if the ORM has opened it. */
   readonly ormTransaction: object | undefined;
@@ -100,6 +102,12 @@ export class Task {
 /** Returns the task that the current call belongs to. Its handler may have ended. */
 export const currentTask = (): Task | undefined =>
   (tasks.unfollowed ?? tasks.storage.getStore()) as Task | undefined;
+
+/** Returns the handler that the current call belongs to, unless the call has outlived it. */
+export function runningHandler(): HandlerRun | undefined {
+  const run = currentTask()?.run;
+  return run?.state === "running" ? run : undefined;
+}
 
 /** Whether the current call belongs to a handler that has not committed. */
 export const isInHandler = (): boolean => (currentTask()?.run.state ?? "committed") !== "committed";

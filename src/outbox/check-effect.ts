@@ -11,7 +11,7 @@ import type { AskedEffect, NewEffect } from "../store/effects/effect.ts";
 import { effectDigest, isDerivedEffectId } from "./effect-id.ts";
 import type { EffectInput, EffectTarget } from "./effect.ts";
 import { jsonText, type NotJsonError } from "./json-text.ts";
-import { warnOfFields } from "./warn-of-fields.ts";
+import { nearMissOf } from "./near-miss.ts";
 
 /** A hundred years. */
 const longestMs = 3_155_760_000_000;
@@ -35,6 +35,9 @@ const fields: Record<keyof EffectInput, true> = {
 /** The effect itself may be given to `cancel`. */
 const targetFields = { ...fields, producer: true } as const;
 
+const misspeltInEffect = nearMissOf(fields);
+const misspeltInTarget = nearMissOf(targetFields);
+
 /** Checks an effect and returns it in its stored form. Throws `invalid-effect`. */
 export const checkEffect = (
   producer: string,
@@ -55,14 +58,13 @@ export function readEffect(
   if (typeof input !== "object" || input === null) {
     throw invalid(undefined, `An effect must be an object, not ${showValue(input)}.`);
   }
-  warnOfFields("send: ", input, fields);
   const { destination, key, type, time, tenant, delayMs, lifetimeMs } = input;
   const { payload, headers: own } = bodyOf(id, input);
   const headers = added === undefined ? (own ?? noHeaders) : { ...added, ...own };
   checkDestination(id, destination);
   const candidate = { tenant, producer, id, payload, key, type, time, headers };
-  const fault = checkIdentity(candidate) ?? checkContent(candidate);
-  if (fault !== undefined) throw invalid(id, fault.text.replace("The message has", "It has"));
+  const fault = misspeltInEffect(input) ?? (checkIdentity(candidate) ?? checkContent(candidate))?.text;
+  if (fault !== undefined) throw invalid(id, fault.replace("The message has", "It has"));
   checkMs(id, "delayMs", delayMs);
   checkMs(id, "lifetimeMs", lifetimeMs);
   return {
@@ -97,13 +99,14 @@ export function newEffect(asked: AskedEffect): NewEffect {
 /** Checks the name of an effect to cancel. `own`: the default producer. Throws `invalid-effect` or `invalid-option`. */
 export function checkTarget(own: string | undefined, target: EffectTarget): EffectAddress {
   // With a misspelt tenant, it would be another effect.
+  const misspelt = misspeltInTarget(target);
+  if (misspelt !== undefined) throw invalid(target.id, misspelt, "cancelled");
   refuseUnknownNames("cancel: ", target, targetFields);
   const { destination, id, tenant = "", producer = own } = target;
   const fault = isName(destination, maxConsumerBytes)
     ? checkIdentity({ tenant, producer, id })?.text.replace("The message has", "It has")
     : `Its destination must be a name, not ${showValue(destination)}.`;
-  if (fault !== undefined)
-    throw new InboxError("invalid-effect", `The effect ${showValue(id)} cannot be cancelled. ${fault}`);
+  if (fault !== undefined) throw invalid(id, fault, "cancelled");
   return withAddress({ destination, tenant, producer: producer!, id });
 }
 
@@ -157,5 +160,13 @@ function checkMs(id: unknown, field: string, value: number | undefined): void {
   throw invalid(id, `${field} must be a number of milliseconds, at most 100 years, not ${showValue(value)}.`);
 }
 
-const invalid = (id: unknown, why: string): InboxError =>
-  new InboxError("invalid-effect", `The effect ${showValue(id)} cannot be sent. ${why}`);
+const invalid = (id: unknown, why: string, what = "sent"): InboxError =>
+  new InboxError("invalid-effect", `The effect ${showValue(id)} cannot be ${what}. ${why}`);
+
+/** The error for a request whose id is taken. */
+export const effectConflict = (effect: NewEffect | undefined): InboxError =>
+  new InboxError(
+    "effect-conflict",
+    `The effect ${showValue(effect?.id)} to ${showValue(effect?.destination)} was cancelled, or was asked for before with another payload. ` +
+      "Use another id for another effect.",
+  );

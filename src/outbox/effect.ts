@@ -27,7 +27,7 @@ export interface EffectInput {
    * Headers to send. A broker does not get those that it uses itself, such as `CC`, `x-death` and `Nats-…`.
    */
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** The tenant that it belongs to, or `""` for none. Default: the message's tenant in a handler, otherwise `""`. */
+  /** The tenant that it belongs to, or `""` for none. Default: the message's tenant in a handler's own outbox, and `""` outside handlers. */
   readonly tenant?: string | undefined;
   /**
    * Wait at least this many milliseconds before sending. Later effects with the same key wait too. A negative delay means now.

@@ -1,6 +1,6 @@
-import { ignore } from "../errors.ts";
+import { ignore, invalidOption } from "../errors.ts";
 import { aWholeNumber } from "../util/options/option-rules.ts";
-import { warnOfFields } from "../outbox/warn-of-fields.ts";
+import { nearMissOf } from "../outbox/near-miss.ts";
 
 // The same for every copy of this package in a process, so that their answers are recognized.
 const mark: unique symbol = Symbol.for("transactional-inbox.destination-answer") as never;
@@ -61,12 +61,12 @@ function checkNumbers<Kind extends Answer>(answer: Kind): Kind {
 }
 
 /**
- * The destination confirmed the effect. If `result` is a promise, the relay waits for it. A response with an error status is not a confirmation.
+ * The destination confirmed the effect. If `result` is a promise, the relay waits for it. A result that reports a failure is not a confirmation.
  *
  * @remarks
  * A rejected promise is a failed attempt. After a response with an error status, the effect is sent again. With 404, 409
- * or 410 it goes to quarantine instead, because your function may have meant "done before". To say that, return `sent()`
- * without the response.
+ * or 410 it goes to quarantine instead, because your function may have meant "done before". So does a result such as
+ * `{ data: null, error }` or `{ success: false, errors }`. If that is a success for you, return `sent()` without it.
  */
 export function sent(result?: unknown, status?: number): Sent {
   // It may reject before the relay gets this answer.
@@ -79,14 +79,15 @@ const blamesEffect = Symbol.for("transactional-inbox.stated-fault");
 /** Whether the answer says itself that the effect is at fault, which is also the default. */
 export const statesOwnFault = (answer: Again): boolean => blamesEffect in answer;
 
-const againFields = { ambiguous: true, fault: true, pauseMs: true, afterMs: true, status: true };
+const misspeltIn = nearMissOf({ ambiguous: true, fault: true, pauseMs: true, afterMs: true, status: true });
 
 /**
  * Send the effect again later. By default the effect is at fault, and certainly did not arrive. To report an outage,
  * pass `{ fault: "destination", ambiguous: true }`.
  */
 export function again(error: unknown, how: Partial<Omit<Again, typeof mark | "error">> = {}): Again {
-  warnOfFields("again: ", how, againFields);
+  const misspelt = misspeltIn(how);
+  if (misspelt !== undefined) throw invalidOption(`again: ${misspelt}`);
   return checkNumbers({
     [mark]: "again",
     error,
@@ -122,16 +123,16 @@ export const refused = (error: unknown, status?: number): Refused =>
 /** An attempt that may have arrived, and that must not be repeated until someone decides. */
 export interface Doubtful extends Refused {
   readonly [inDoubt]: true;
-  /** Whether later effects with the same key go on, whatever `afterRefusal` says. */
-  readonly goesOn?: boolean;
 }
 
 /** The function's result does not say whether the effect was sent. The effect goes to quarantine. */
-export const doubtful = (why: string, more: Pick<Doubtful, "goesOn"> = {}): Doubtful => ({
+export const doubtful = (why: string): Doubtful => ({
   ...refused(`The effect may have arrived. ${why}`),
-  ...more,
   [inDoubt]: true,
 });
+
+/** The effect goes to quarantine, and later effects with its key go on, whatever `afterRefusal` says. */
+export const freeingKey = (refusal: Refused): Refused => Object.assign({ goesOn: true }, refusal);
 
 const isGoneMark = Symbol.for("transactional-inbox.endpoint-gone");
 

@@ -18,8 +18,8 @@ export interface DeliveryOptions {
   readonly timeoutMs?: number | undefined;
   /**
    * When a failed effect is sent again, and when it goes to quarantine: after 20 attempts by default. Attempts do not count while
-   * the destination is down. The longest wait is then a minute, or five for one of several recipients. `maxElapsedMs` holds even then: set it below the time for which
-   * the destination remembers idempotency keys.
+   * the destination is down. The longest wait is then a minute, or five for one of several recipients. Even then, an effect that may have arrived is not
+   * repeated after 23 hours, except to a broker, an inbox or a customer's webhook. `maxElapsedMs` replaces that limit, and holds for every failure.
    *
    * @remarks
    * A backoff is kept in PostgreSQL with the failures that led to it, for each destination and recipient. So a restarted

@@ -50,7 +50,7 @@ export function verdictOf(
     error: isUnclear ? `${earlierAttempt} ${failed.error}` : failed.error,
     action: "quarantine",
     counts: true,
-    holdsKey: settings.afterRefusal === "wait",
+    holdsKey: settings.afterRefusal === "wait" && !("goesOn" in answer),
   } as const;
   if (isGone(answer))
     return {
@@ -61,13 +61,7 @@ export function verdictOf(
       code: "endpoint-gone",
     };
   if (isDoubtful(answer))
-    return {
-      ...quarantined,
-      outcome: "ambiguous",
-      code: "destination-unclear",
-      error: failed.error,
-      holdsKey: quarantined.holdsKey && answer.goesOn !== true,
-    };
+    return { ...quarantined, outcome: "ambiguous", code: "destination-unclear", error: failed.error };
   if (isRefused(answer)) return { ...quarantined, outcome: "rejected", code: "destination-refused" };
   const outcome = answer.ambiguous ? "ambiguous" : "failed";
   if (counts && taken.attempts + 1 >= settings.retry.counted.maxAttempts)
@@ -99,15 +93,25 @@ export function tooLate(
   now: number,
   settings: DestinationSettings,
 ): Verdict | undefined {
-  const { lease, position, expiresAt = Infinity, firstTriedAt = Infinity } = taken;
+  const {
+    lease,
+    position,
+    expiresAt = Infinity,
+    firstTriedAt = Infinity,
+    repeatableUntil = Infinity,
+  } = taken;
   if (taken.expired || now >= expiresAt) {
     const expired = { lease, position, action: "settle", outcome: "expired" } as const;
     if (taken.mayHaveArrived !== true) return expired;
     return { ...expired, code: "destination-unclear", error: earlierAttempt };
   }
-  if (now - firstTriedAt < settings.retry.counted.maxElapsedMs) return undefined;
-  const text =
-    "Its first attempt is longer ago than retry.maxElapsedMs. Ask the destination whether it arrived before you retry it.";
+  const { maxElapsedMs } = settings.retry.counted;
+  const isStated = maxElapsedMs !== Infinity;
+  if (now < (isStated ? firstTriedAt + maxElapsedMs : repeatableUntil)) return undefined;
+  const why = isStated
+    ? "Its first attempt is longer ago than retry.maxElapsedMs."
+    : "That was over 23 hours ago, so the destination may have forgotten its idempotency key.";
+  const text = `${why} Ask the destination whether it arrived before you retry it.`;
   const error = taken.mayHaveArrived === true ? `${earlierAttempt} ${text}` : text;
   return givenUp(taken, { code: "attempts-exhausted", error }, settings);
 }

@@ -60,6 +60,7 @@ for (const name of Object.keys(clients))
       await scene.handle(({ id }) => use(id), { transactions: "shared" }, ["x", "y"]),
       "applied,applied",
     );
+    assert.match(await scene.handle(() => use("inside")), /was cancelled/);
     assert.match(await scene.handle(() => use("failed").then(fail)), /midway/);
     const effects = await stored(postgres(scene.pool, { schema }));
     assert.deepEqual(effects.sort(), ["inside second", "outside second", "x second", "y second"]);

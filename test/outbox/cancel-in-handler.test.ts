@@ -14,6 +14,7 @@ import { keepLog } from "../support/log.ts";
 import { batch } from "../support/route.ts";
 import { requestedEffects } from "../../src/testing/requested-effects.ts";
 import { message, testInbox } from "../inbox/support.ts";
+import { openDestination, settleEffects, takeEffects, verdict } from "../relay/support.ts";
 import { payments, testReplay, why } from "../operate/replay/support.ts";
 
 const mail = (id: string, payload = "first") => ({
@@ -39,11 +40,62 @@ test("a handler's cancellation commits or rolls back with the handler", async (t
   const { result } = await inbox.process(message("paid"), (_, { outbox }) =>
     outbox.cancel(target("reminder")),
   );
-  const late = await inbox.process(
-    message("invoice again"),
-    (_, { outbox }) => void outbox.send(mail("reminder")),
-  );
-  assert.deepEqual([result, late.outcome, await waitingIn(store)], ["cancelled", "applied", []]);
+  assert.deepEqual([result, await waitingIn(store)], ["cancelled", []]);
+});
+
+/** Sends and cancels the effect "a", as the words of the message's id say. */
+const asNamed: MessageHandler = async ({ id }, { outbox }) => {
+  for (const step of id.split(" "))
+    if (step === "send") outbox.send(mail("a"));
+    else if (step === "cancel") await outbox.cancel(target("a"));
+};
+
+const endOf = ({ outcome, error }: { outcome: string; error?: unknown }): string =>
+  error === undefined ? outcome : `${outcome} ${(error as { code?: string }).code}`;
+
+const conflict = "rejected effect-conflict";
+
+for (const [ids, ends, waiting] of [
+  [["send 1", "cancel", "send 2"], ["applied", "applied", conflict], []],
+  [["send", "cancel send"], ["applied", conflict], ["a first"]],
+  [["send cancel send"], [conflict], []],
+  [["send 1", "send cancel"], ["applied", "applied"], []],
+  [["cancel", "send"], ["applied", "applied"], ["a first"]],
+  [["cancel send", "send"], ["applied", "applied"], ["a first"]],
+] as const)
+  for (const transactions of ["own", "shared"] as const)
+    test(`only a send of a cancelled id is a conflict: ${ids.join(", ")}, in ${transactions} transactions`, async (t) => {
+      const { inbox, store } = await testInbox(t, { transactions });
+      const messages = ids.map((id) => message(id, { key: "k" }));
+      assert.deepEqual((await inbox.processBatch(messages, asNamed)).map(endOf), ends);
+      assert.deepEqual(await waitingIn(store), waiting);
+    });
+
+test("an id that was cancelled in a relay's hand is a conflict, unless that relay has sent it", async (t) => {
+  const { inbox, store } = await testInbox(t);
+  await openDestination(store, "mail");
+  const send = async (id: string) =>
+    endOf(
+      await inbox.process(message(id), (_, { outbox }) => void outbox.send({ ...mail("a"), delayMs: 0 })),
+    );
+  await send("first");
+  const [inHand] = await takeEffects(store, "mail");
+  await inbox.process(message("cancel"), asNamed);
+  assert.equal(await send("second"), conflict);
+  await settleEffects(store, [verdict(inHand!)], [inHand!.lease], "mail");
+  assert.equal(await send("third"), "applied");
+});
+
+test("a version that lags may request what the other version has cancelled since", async (t) => {
+  const { inboxWith, store } = await testInbox(t);
+  for (const consumer of ["accounting@2", "accounting@3"]) {
+    const version = inboxWith({ consumer });
+    for (const id of ["send", "cancel"])
+      assert.equal(endOf(await version.process(message(id), asNamed)), "applied");
+    if (consumer === "accounting@2")
+      assert.equal(endOf(await version.process(message("send 2"), asNamed)), conflict);
+  }
+  assert.deepEqual(await waitingIn(store), []);
 });
 
 test("effects of the same handler are found, in order, and savepoints hold", async (t) => {

@@ -382,6 +382,22 @@ test("a renewal in the console covers what expires after its preview, and ends t
 });
 
 /** A destination without a relay, unless the test starts one. Each call waits for `mayAnswer`. */
+test("a webhook without a tenant goes to quarantine if it has no endpoint, and holds no key", async (t) => {
+  const { url, accepted } = await customers(t, (response) => response.end());
+  const endpoint = ({ headers }: Effect) => (headers.to ? { url: `${url}/${headers.to}`, secret } : null);
+  const { send, untilState, admin } = await service(t, () => undefined, { endpoint });
+  await send("", "forgotten", { key: "plan" });
+  await send("", "by-header", { key: "plan", headers: { to: "acme" } });
+  await untilState("", "by-header", "sent");
+  const [entry, ...others] = await admin.listQuarantine();
+  assert.deepEqual([entry!.messageId, others, accepted("acme")], ["forgotten", [], ["by-header"]]);
+  assert.match(entry!.error, /has no tenant/);
+
+  const named = await service(t, () => undefined, { endpoint, recipientOf: ({ id }) => id });
+  await named.send("", "deleted");
+  await named.untilState("", "deleted", "discarded");
+});
+
 async function sharedDestination(t: TestContext) {
   const place = await shop(t);
   const calls: Effect[] = [];

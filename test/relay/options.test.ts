@@ -30,7 +30,7 @@ test("a misspelt option of a relay, a destination, a webhook or a service throws
     drainMs: () => start(define({}), { drain: 1 }),
     everyMs: () => define({}).runDue({ timeLimitMs: 1_000, every: 1 } as never),
     producer: () => commit((tx) => define({ outbox: { produser: "shop" } }).outbox.send(tx, effect("a"))),
-    tenant: () => commit((tx) => define({}).outbox.cancel(tx, { ...effect("a"), tennant: "t" } as never)),
+    tenant: () => commit((tx) => define({}).outbox.cancel(tx, { ...effect("a"), tenant_id: "t" } as never)),
   };
   for (const [name, call] of Object.entries(misspelt))
     await assert.rejects(
@@ -55,19 +55,41 @@ test("a destination that via makes may have fields of its own, but no wrong valu
   });
 });
 
-test("an effect and an answer may have other fields, and each name is warned of once", async (t) => {
+test("a near miss of an absent field is refused", async (t) => {
   const { outbox, commit, waiting } = await testOutbox(t);
-  const warn = t.mock.method(process, "emitWarning", () => undefined);
-  for (const id of ["a", "b"]) {
-    await commit((tx) => outbox.send(tx, { ...effect(id), delay: 5, note: undefined } as never));
-    assert.equal(again("busy", { afterMs: 5, requestId: id } as never).afterMs, 5);
-  }
-  assert.deepEqual(await waiting(), ["a", "b"]);
-  assert.deepEqual(
-    warn.mock.calls.map((call) => call.arguments[0]),
-    [
-      "There is no option send: delay. It is ignored. Did you mean delayMs?",
-      "There is no option again: requestId. It is ignored.",
-    ],
-  );
+  for (const [name, field] of Object.entries({
+    delay: "delayMs",
+    delayMS: "delayMs",
+    delay_ms: "delayMs",
+    delaySeconds: "delayMs",
+    lifetime: "lifetimeMs",
+    lifetimeInDays: "lifetimeMs",
+    tennant: "tenant",
+    tenantId: "tenant",
+    header: "headers",
+    keys: "key",
+    Type: "type",
+  }))
+    for (const call of ["send", "replace", "cancel"] as const)
+      await assert.rejects(
+        commit<unknown>((tx) => outbox[call](tx, { ...effect("a"), [name]: 5 })),
+        { code: "invalid-effect", message: new RegExp(`"${name}"\\. Did you mean ${field}\\?`) },
+      );
+  assert.deepEqual(await waiting(), []);
+  assert.throws(() => again("timeout", { ambigous: true } as never), /Did you mean ambiguous\?/);
+});
+
+test("a row may be spread into an effect, and an answer may have other fields", async (t) => {
+  const { outbox, commit, waiting } = await testOutbox(t);
+  const columns =
+    "name note data date to uid item status title tenant_id order_id created_at lifetime_value delay_reason";
+  const row = Object.fromEntries(columns.split(" ").map((name) => [name, 5]));
+  const effects = [
+    { ...row, ...effect("row") },
+    { ...effect("both"), delay: 5, delayMs: 5_000 },
+    { ...effect("undefined"), delay: undefined },
+  ];
+  await commit((tx) => outbox.sendAll(tx, effects));
+  assert.deepEqual(await waiting(), ["row", "both", "undefined"]);
+  assert.equal(again("busy", { afterMs: 5, requestId: "r1" } as never).afterMs, 5);
 });

@@ -8,7 +8,7 @@ import type { Effect } from "../../src/relay/effect.ts";
 import type { DeclaredResult } from "../../src/relay/result.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { keepLog } from "../support/log.ts";
-import { effect } from "./support.ts";
+import { effect, startRelay, until } from "./support.ts";
 import { scheduledCall } from "../support/scheduled-call.ts";
 
 const failure = { data: null, error: { message: "The key re_secret is wrong." } };
@@ -70,6 +70,54 @@ for (const [form, there] of Object.entries(forms))
       );
     }
     assert.doesNotMatch(JSON.stringify([lines, entries]), /re_secret/);
+  });
+
+const failures: Readonly<Record<string, unknown>> = {
+  resend: { ...failure, headers: {} },
+  supabase: { ...failure, count: null, status: 409, statusText: "Conflict" },
+  graphql: { data: null, errors: [failure.error] },
+  braintree: { success: false, errors: { validationErrors: {} } },
+  slack: { ok: false, error: "channel_not_found" },
+  "openapi-fetch": { error: {}, response: new Response(null, { status: 500 }) },
+  bare: { error: failure.error },
+  caught: new Error(failure.error.message),
+  settled: [{ status: "fulfilled" }, { status: "rejected", reason: new Error(failure.error.message) }],
+  promised: Promise.resolve(failure),
+};
+const successes: Readonly<Record<string, unknown>> = {
+  confirmed: { data: { id: "m1" }, error: null },
+  empty: { data: null, error: null },
+  "no errors": { data: null, errors: [] },
+  partial: { data: { id: "m1" }, error: failure.error },
+  "partial graphql": { data: { order: 1, user: null }, errors: [failure.error] },
+  bulk: { errors: true, items: [] },
+  declined: { status: "rejected", reason: "insufficient_funds" },
+};
+const answerFor = ({ id }: Effect) => sent(failures[id] ?? successes[id]);
+
+for (const [form, there] of Object.entries<Destination>({
+  deliver: { deliver: async (one) => answerFor(one) },
+  deliverBatch: { deliverBatch: async (all) => all.map(answerFor) },
+}))
+  test(`a result that reports a failure goes to quarantine, and holds no key: ${form}`, async (t) => {
+    const place = await testOutbox(t);
+    const effects = Object.keys({ ...failures, ...successes }).map((id) => effect(id, { key: "k" }));
+    await place.commit((client) => place.outbox.sendAll(client, effects));
+    const { logger, logged } = keepLog();
+    await startRelay(t, place, { there }, { logger });
+    assert.deepEqual(
+      (await until(place.attempts, (all) => all.length === effects.length)).toSorted(),
+      [
+        ...Object.keys(failures).map((id) => `${id}: ambiguous`),
+        ...Object.keys(successes).map((id) => `${id}: sent`),
+      ].sort(),
+    );
+    const entries = await createAdmin({ store: place.store }).listQuarantine();
+    assert.deepEqual(
+      entries.map(({ code }) => code),
+      Object.keys(failures).map(() => "destination-unclear"),
+    );
+    assert.doesNotMatch(JSON.stringify([logged, entries]), /re_secret/);
   });
 
 test("a client's own result does not compile as a declared result", () => {

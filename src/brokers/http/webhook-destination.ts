@@ -1,5 +1,14 @@
 import { invalidOption } from "../../errors.ts";
-import { again, gone, isAnswer, isRefused, slowly, type Answer } from "../../relay/answer.ts";
+import {
+  again,
+  freeingKey,
+  gone,
+  isAnswer,
+  isRefused,
+  refused,
+  slowly,
+  type Answer,
+} from "../../relay/answer.ts";
 import type { Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { aFunction, checkOptions, required } from "../../util/options/option-rules.ts";
@@ -25,8 +34,8 @@ type Found = WebhookEndpoint | null | undefined;
 /** The options of `webhookDestination`. */
 export interface WebhookDestinationOptions extends Omit<HttpDestinationOptions, "url" | "secret"> {
   /**
-   * Looks up the endpoint of an effect, once for each attempt. If it returns nothing, the effect ends unsent. If it
-   * throws, the effect is tried again. A `PermanentError`, or an invalid URL or secret, sends the effect to quarantine.
+   * Looks up the endpoint of an effect, once for each attempt. If it returns nothing, the effect ends unsent, or goes to quarantine without a tenant or `recipientOf`.
+   * If it throws, the effect is tried again. A `PermanentError`, or an invalid URL or secret, sends the effect to quarantine.
    *
    * @remarks
    * If it takes more than half of `timeoutMs`, the effect is tried again. After a 410, or if it returns nothing, the
@@ -47,6 +56,8 @@ const threeDaysMs = 3 * 86_400_000;
 const mostAttempts = 1_000_000;
 /** These statuses refuse the webhook itself, so the next attempt will probably fail too. */
 const aboutContent = new Set([400, 413, 415, 422]);
+const noTenant =
+  "The lookup found no endpoint, and the effect has no tenant. Request it again with tenant. If your webhooks need none, set recipientOf.";
 
 /**
  * Sends webhooks to your customers, as Standard Webhooks recommends. Only 2xx is a success. 410 ends the effect, and every other response is
@@ -59,7 +70,9 @@ export function webhookDestination(options: WebhookDestinationOptions): Destinat
   const { endpoint, timeoutMs = 20_000, retry = {}, ...rest } = options;
   const { maxAttempts = mostAttempts, maxElapsedMs = threeDaysMs } = retry;
   const find = async (effect: Effect): ReturnType<Preset["find"]> => {
-    const found = (await endpoint(effect)) ?? gone(new Error("The lookup found no endpoint."));
+    const found = await endpoint(effect);
+    if (!found && effect.tenant === "" && !options.recipientOf) return freeingKey(refused(noTenant));
+    if (!found) return gone(new Error("The lookup found no endpoint."));
     return isAnswer(found) ? found : { url: found.url, secret: found.secret, headers: headersOf(found) };
   };
   // An async function that finds nothing makes each tenant a recipient.

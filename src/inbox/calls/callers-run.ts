@@ -10,6 +10,7 @@ const refusal =
 export class CallersRun implements HandlerRun {
   /** After the work, clients behave as they do for its caller. */
   state: "running" | "committed" = "running";
+  tenant = "";
   openTransactions = 0;
   /** Set if a call was refused. The work may have caught that. */
   fault: InboxError | undefined;
@@ -18,8 +19,8 @@ export class CallersRun implements HandlerRun {
   readonly tx: HandlerRun["tx"] = { query: () => Promise.reject(this.refuse()) };
   readonly detach: HandlerRun["detach"] = detach;
 
-  refuse(): Error {
-    return (this.fault ??= new InboxError("invalid-handler", refusal));
+  refuse(reason: string = refusal): Error {
+    return (this.fault ??= new InboxError("invalid-handler", reason));
   }
 
   admit(): never {

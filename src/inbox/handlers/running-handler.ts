@@ -23,6 +23,7 @@ export class RunningHandler implements HandlerRun {
   /** The task of the handler's own code. */
   readonly task: Task = new Task(this);
   readonly tx: SealedTx;
+  tenant = "";
   openTransactions = 0;
   /** How many calls of joined clients have come right after the handler had settled. */
   late = 0;

@@ -1,12 +1,12 @@
-import { ignore, InboxError } from "../../errors.ts";
-import { showValue } from "../../util/show-value.ts";
+import { ignore } from "../../errors.ts";
+import { effectConflict } from "../../outbox/check-effect.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
 import { knownEffects } from "../../store/effects/known-effects.ts";
 import { BuiltStatement, type QueryResult } from "../../store/statement.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { descentOf } from "../../message/descent.ts";
-import { asSentBefore } from "./effect-relatives.ts";
+import { asSentBefore, refusingCancelled } from "./effect-relatives.ts";
 import type { SentStatement, Stage } from "./run-handlers.ts";
 
 /** Stores all effects that the handlers of a transaction asked for. The answers are not waited for. */
@@ -25,7 +25,9 @@ export async function sendEffects(
     return index === undefined ? undefined : items[index];
   };
   const requested = own.map((effect) => ({ effect, item: itemOf(effect) }));
-  const single = await asSentBefore(context, tx, requested);
+  const single = (await asSentBefore(context, tx, requested)).map((effect, at) =>
+    effects.cancelled.has(own[at]!.digest) ? effect : refusingCancelled(context.name.consumer, effect),
+  );
   const { onKnown } = context.settings.outbox;
   if (onKnown !== undefined)
     for (const digest of await knownEffects(tx, context.store.schema, single)) onKnown(digest);
@@ -49,9 +51,3 @@ export function sent(
   answer.catch(ignore);
   return { statement: new BuiltStatement(name, []), answer, atFault, ofHandler: false };
 }
-
-const effectConflict = (effect: NewEffect | undefined): InboxError =>
-  new InboxError(
-    "effect-conflict",
-    `The effect ${showValue(effect?.id)} was asked for before with another payload.`,
-  );

@@ -27,4 +27,6 @@ export interface NewEffect extends AskedEffect {
   readonly payload: Uint8Array | null;
   /** The first 16 bytes of the SHA-256 of the payload, in hex digits; `""` for none. */
   readonly fingerprint: string;
+  /** Whether storing it fails, as for a conflict, if its id was cancelled. */
+  readonly refusesCancelled?: boolean | undefined;
 }

@@ -25,10 +25,11 @@ const sending = stated(
   "new",
   3,
   `
+       inbox.refuse_cancelled(
        inbox.send($1::text, $2::text::text[], $3::text::uuid[], $4::text::text[], $5::text::text[], $6::text::text[],
                   $7::text::text[], $8::text::text[], $9::text::text[], $10::text::text[], $11::text::bytea[],
                   $12::text::text[], $13::text::bytea[], $14::text::bigint[], $15::text::bigint[],
-                  $16::boolean)`,
+                  $16::boolean), $17::text::uuid[])`,
 );
 
 /** The same for one effect, without arrays. */
@@ -36,9 +37,10 @@ const sendingOne = stated(
   "new",
   3,
   `
+       inbox.refuse_cancelled(
        inbox.send_one($1::text, $2::text, $3::text::uuid, $4::text, $5::text, $6::text, $7::text, $8::text, $9::text, $10::text,
                       ($11::text::bytea[])[1], $12::text, decode($13::text, 'hex'), $14::text::bigint, $15::text::bigint,
-                      $16::boolean)`,
+                      $16::boolean), $17::text::uuid[])`,
 );
 
 /**
@@ -91,6 +93,7 @@ export async function sendStatement(
   effects: readonly NewEffect[],
   strict: boolean,
 ): Promise<Statement> {
+  const notCancelled = hexArray(effects.filter((one) => one.refusesCancelled).map(({ digest }) => digest));
   if (effects.length === 1) {
     const effect = effects[0]!;
     const { digest, tenant, producer, id, key, type, time, delayMs, lifetimeMs } = effect;
@@ -109,6 +112,7 @@ export async function sendStatement(
       delay,
       lifetime,
       strict,
+      notCancelled,
     ];
     return { text: inSchema(sendingOne.sql, schema), values: values.map((value) => value ?? null) };
   }
@@ -136,6 +140,7 @@ export async function sendStatement(
       nullableNumberArray(effects.map(({ delayMs }) => delayMs)),
       nullableNumberArray(effects.map(({ lifetimeMs }) => lifetimeMs)),
       strict,
+      notCancelled,
     ],
   };
 }
@@ -144,7 +149,7 @@ export async function sendStatement(
 const fingerprintsOf = ({ fingerprint, payload }: NewEffect): string =>
   roundedForms(payload).reduce((all, form) => all + computeFingerprint("b", form).digest, fingerprint);
 
-/** The digest of the effect for which a strict statement failed; `undefined` for any other error. */
+/** The digest of the effect for which a statement of `sendStatement` failed; `undefined` for any other error. */
 export function conflictIn(error: unknown): string | undefined {
   if (!hasCode(error, "23505")) return undefined;
   for (const link of causes(error)) {

@@ -1,4 +1,7 @@
 import { testOutbox } from "../../support/outbox.ts";
+import { checkEffect } from "../../../src/outbox/check-effect.ts";
+import { userTransaction } from "../../../src/store/drivers/user-transaction.ts";
+import { conflictIn, sendEffects } from "../../../src/store/effects/send.ts";
 import { listScheduled } from "../../../src/store/effects/list-scheduled.ts";
 import { ration } from "../../../src/store/effects/ration.ts";
 import { advanceLeastFailed, advanceLines, holdBack } from "../../../src/store/effects/tenant-lines.ts";
@@ -93,6 +96,19 @@ export const effectOperations: Operations = {
     for (const tenant of ["b", "a"])
       answers.push(await inTransaction((tx) => outbox.cancel(tx, { ...name, tenant })));
     return [answers, logged, await mayHaveArrived(store, "0")];
+  },
+  "request a cancelled effect in a handler": async ({ store, pool, inTransaction }) => {
+    const outbox = testOutbox({ store, producer: "orders" });
+    const reminder = effect("r", { destination: "withdrawn" });
+    const again = { ...checkEffect("orders", reminder, undefined), refusesCancelled: true };
+    const sendAgain = () =>
+      transactionOf(pool, (tx) =>
+        sendEffects({ store, tx: userTransaction(tx), proof: undefined }, [again]),
+      ).then((known) => known.size, conflictIn);
+    await inTransaction((tx) => outbox.send(tx, reminder));
+    const before = await sendAgain();
+    await inTransaction((tx) => outbox.cancel(tx, reminder));
+    return [before, await sendAgain()];
   },
   "keep a rate limit": async ({ store, inTransaction }) => {
     const effects = ["1", "2"].map((id) => effect(id, { destination: "limited", tenant: "a" }));
