@@ -24,6 +24,8 @@ import { refuseIfLocked } from "./database/lock-notice.ts";
 import { serveMetrics } from "./service/metrics-server.ts";
 import { moduleOption, schemaOption } from "./flags/options.ts";
 import { warnOfUnknown } from "./flags/typed-values.ts";
+import type { ConsumerDefinition } from "../consumer/definition.ts";
+import { familyOf } from "../message/descent.ts";
 import { ownHistories } from "../store/history/destination-history.ts";
 import { ownRoutes } from "../store/queue/route-names.ts";
 import { ownHidden } from "../message/hidden.ts";
@@ -123,8 +125,11 @@ export async function withStore<Result>(
     const needsLimit = parts !== undefined || shapeOf(pool) !== "pg pool";
     const limit = needsLimit &&
       answerMs !== undefined && { [tuning]: { wrap: (driver: Driver) => withAnswerLimit(driver, answerMs) } };
-    const store =
-      stores?.home ?? postgres(pool, { ...common, schema, prepare: parts?.definition.prepare, ...limit });
+    const store = {
+      ...(stores?.home ??
+        postgres(pool, { ...common, schema, prepare: parts?.definition.prepare, ...limit })),
+      onlyProducers: parts && producersAt(parts.definition, options.destination),
+    };
     if (metrics !== undefined)
       server = await serveMetrics(io, metrics, stores === undefined ? store : undefined);
     const consumer = [options.consumer, options.of, options.successor];
@@ -142,6 +147,13 @@ export async function withStore<Result>(
     await server?.close();
     await close();
   }
+}
+
+/** Whose effects the consumer's relay sends to a destination. `undefined`: it has no such destination. */
+function producersAt(definition: ConsumerDefinition, destination = ""): readonly string[] | undefined {
+  const { name, outbox, formerConsumer = name, destinations = {} } = definition;
+  if (!Object.hasOwn(destinations, destination)) return undefined;
+  return (outbox?.producer === undefined ? [name, formerConsumer] : [outbox.producer]).map(familyOf);
 }
 
 /** `withStore` for a command that only looks. Among several schemas, it gives up on one that does not answer, so that the others get their turn. */

@@ -42,9 +42,7 @@ export interface OwnDestination<Schema = unknown> extends Omit<DeliveryOptions, 
    * The history begins when a consumer with this option first connects. A change or a removal takes effect when that
    * consumer's relay next sends to the destination. After a removal, existing rows still expire with the last window.
    *
-   * If two consumers declare a destination with the same name, each decides about the history of its own effects,
-   * whichever relay sends them. The history knows an effect's consumer by its producer. If no consumer has claimed that
-   * producer yet, the effect enters the longest history.
+   * If two consumers declare a destination with the same name, each decides about the history of its own effects.
    */
   readonly history?: string | undefined;
   /** Sends one effect. */

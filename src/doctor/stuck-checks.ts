@@ -281,7 +281,8 @@ const partsOf = (rows: readonly Stuck[]): readonly Part[] =>
     });
 
 const waitingCommands = (rows: readonly Stuck[], more: string): readonly string[] =>
-  rows.slice(0, 5).map(({ consumer, destination = "" }) => {
+  rows.slice(0, 5).map(({ consumer, destination = "", producer }) => {
     const flag = consumer === undefined ? "--destination" : "--consumer";
-    return `inbox waiting ${flag} ${shellWord(consumer ?? destination)}${more}`;
+    const whose = producer === undefined ? "" : ` --producer ${shellWord(producer)}`;
+    return `inbox waiting ${flag} ${shellWord(consumer ?? destination)}${whose}${more}`;
   });

@@ -18,6 +18,8 @@ export interface StoreFacts {
   readonly hiddenEcho?: RegExp | undefined;
   /** The routes of the declared consumer that has made this store. */
   readonly routes?: readonly RouteName[] | undefined;
+  /** For a command about one of that consumer's destinations: the producers whose effects a filter selects, unless it names one. */
+  readonly onlyProducers?: readonly string[] | undefined;
   /** The histories of that consumer's destinations. */
   readonly histories?: DeclaredHistories | undefined;
 }

@@ -70,6 +70,20 @@ export function hasValue(column: string, parameter: string, queue: string): stri
                 when ${queue} = ${part("own")} then ${part("inOwn")} = 'true' else ${part("inOthers")} = 'true' end)`;
 }
 
+/** The parameter of `hasProducer`. Without a value, it stands for the store's `onlyProducers`. */
+export const soughtProducer = (
+  store: StoreFacts,
+  value: string | undefined,
+  decoding: Decoding,
+): string | undefined =>
+  soughtValue(store, value, decoding) ??
+  (store.onlyProducers && JSON.stringify({ families: store.onlyProducers }));
+
+/** As `hasValue`, for a `soughtProducer`. The pattern is that of `familyOf`. */
+export const hasProducer = (column: string, parameter: string, queue: string): string =>
+  `(${hasValue(column, parameter, queue)}
+    or ${parameter}::text::jsonb -> 'families' @> to_jsonb(regexp_replace(${column}, '(?<=.)(@[1-9][0-9]{0,9})?(#[^#]+)?$', '')))`;
+
 type Named = { readonly [Name in "consumer" | "destination" | "messageId" | "key"]?: string | undefined };
 
 /** Whether a text is the id or the key of a row, as it is stored or as a handler may see it. */

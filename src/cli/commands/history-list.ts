@@ -59,7 +59,7 @@ export const historyListCommand = (io: Io): Command =>
         "expired",
       ]),
     )
-    .option("--producer <name>", "only from this producer")
+    .option("--producer <name>", "only from this producer (default for a destination of --module: its own)")
     .option("--tenant <name>", "only for this tenant")
     .option("--message-id <id>", "only this message")
     .option("--type <type>", "only of this type")

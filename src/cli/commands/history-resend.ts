@@ -45,7 +45,7 @@ export const historyResendCommand = (io: Io): Command =>
   decisionCommand("resend", "send effects again that a destination has lost", notes)
     .requiredOption("--destination <name>", "the destination of the effects")
     .option("--consumer <name>", "only from this consumer's history (default: that of --module, or all)")
-    .option("--producer <name>", "only from this producer")
+    .option("--producer <name>", "only from this producer (default for a destination of --module: its own)")
     .option("--tenant <name>", "only for this tenant")
     .option("--id <id>", "only this effect")
     .option("--type <type>", "only of this type")
@@ -82,7 +82,7 @@ async function storesWithHistory(
     if (
       histories.some((one) => one.destination === destination && (consumer ?? one.consumer) === one.consumer)
     )
-      stores.push(own);
+      stores.push({ ...own, onlyProducers: store.onlyProducers });
   }
   return stores.length > 0 ? stores : [store];
 }

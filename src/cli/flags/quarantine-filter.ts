@@ -21,7 +21,7 @@ export const addFilter = (command: Command): Command =>
     .addOption(routeFilter())
     .option("--code <code>", "only entries with this code, such as payload-conflict")
     .option("--group <group>", "only errors in this group, as shown by list --groups")
-    .option("--producer <name>", "only from this producer")
+    .option("--producer <name>", "only from this producer (default for a destination of --module: its own)")
     .option("--tenant <name>", "only for this tenant")
     .option("--message-id <id>", "only this message or effect")
     .option("--type <type>", "only of this type")

@@ -6,7 +6,7 @@ import { time } from "./options.ts";
 export const addWaitingFilter = (command: Command): Command =>
   command
     .addOption(new Option("--state <state>", "only in this state").choices(["ready", "scheduled", "behind"]))
-    .option("--producer <name>", "only from this producer")
+    .option("--producer <name>", "only from this producer (default for a destination of --module: its own)")
     .option("--tenant <name>", "only for this tenant")
     .option("--key <key>", "only with this key")
     .option("--type <type>", "only of this type")

@@ -11,7 +11,7 @@ import { isLiveSchedule } from "../workers/schedule.ts";
 import { ignoredDigestSql } from "../ledger/ignored.ts";
 import { splitError } from "../../message/error-place.ts";
 import { hideEcho, hideInResponse } from "../../message/hide-echo.ts";
-import { givenValue, hasValue, soughtValue } from "../decoded-values.ts";
+import { givenValue, hasProducer, hasValue, soughtProducer, soughtValue } from "../decoded-values.ts";
 
 /** An attempt that failed, or any attempt to send an effect. */
 export interface AttemptRow {
@@ -139,7 +139,7 @@ export const nameValues = (
   // A missing value must not match every row.
   soughtValue(store, value ?? "", "possible"),
   ...[queueOf(filter), filter.tenant].map(comparable),
-  soughtValue(store, filter.producer, "possible"),
+  soughtProducer(store, filter.producer, "possible"),
 ];
 
 /** A scan of four tables: an id alone is not a key. */
@@ -158,7 +158,7 @@ select ${queueColumns("i.queue")}, i.tenant, i.producer, i.message_id as id
  where i.tenant is not null
    and ($2::text is null or i.queue = $2::text)
    and ($3::text is null or i.tenant = $3::text)
-   and ${hasValue("i.producer", "$4", "i.queue")}
+   and ${hasProducer("i.producer", "$4", "i.queue")}
  order by 1, 2, 3, 4
  limit ${mostFound}`;
 

@@ -1,14 +1,14 @@
 import { onlyValue, query, type StoreCore } from "../connection.ts";
 import { mostFound, nameValues, type IdentityFilter, type TraceName } from "./find-traces.ts";
 import { queueColumns } from "../queue/queue-name.ts";
-import { hasValue } from "../decoded-values.ts";
+import { hasProducer, hasValue } from "../decoded-values.ts";
 
 /** A scan: an id alone is not a key, and every message would have to write another index. */
 const namesSql = `
 select distinct ${queueColumns("h.consumer")}, h.tenant, h.producer, h.message_id as id
   from inbox.inbox_history h
  where ${hasValue("h.message_id", "$1", "h.consumer")} and ($2::text is null or h.consumer = $2::text)
-   and ($3::text is null or h.tenant = $3::text) and ${hasValue("h.producer", "$4", "h.consumer")}
+   and ($3::text is null or h.tenant = $3::text) and ${hasProducer("h.producer", "$4", "h.consumer")}
  order by 1, 2, 3, 4
  limit ${mostFound}`;
 

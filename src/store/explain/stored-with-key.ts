@@ -2,7 +2,7 @@ import { storableKey } from "../../message/check-message.ts";
 import { query, type StoreCore } from "../connection.ts";
 import { queueColumns, type QueueFilter } from "../queue/queue-name.ts";
 import { nameValues, type IdentityFilter } from "./find-traces.ts";
-import { givenValue, hasValue } from "../decoded-values.ts";
+import { givenValue, hasProducer, hasValue } from "../decoded-values.ts";
 
 /** Which key, and how many of its newest messages and effects. */
 export interface KeyRequest extends IdentityFilter {
@@ -37,7 +37,7 @@ select ${queueColumns("k.queue")}, k.tenant, k.producer, k.id, max(k.type) as ty
                as e (tenant, producer, id, key, type)
          where e.key = ${givenValue("$1")}) k
  where ($2::text is null or k.queue = $2::text) and ($3::text is null or k.tenant = $3::text)
-   and ${hasValue("k.producer", "$4", "k.queue")}
+   and ${hasProducer("k.producer", "$4", "k.queue")}
  group by k.queue, k.tenant, k.producer, k.id, k.entry
  order by min(k.at) desc, k.id desc
  limit $5::int`;

@@ -19,7 +19,7 @@ import {
 } from "./history-row.ts";
 import type { HistoryOutcome } from "./keep.ts";
 import { encodedForms } from "./encoded-forms.ts";
-import { hasValue, soughtValue, type Decoding } from "../decoded-values.ts";
+import { hasProducer, hasValue, soughtProducer, soughtValue, type Decoding } from "../decoded-values.ts";
 
 /** Which messages of the history. Everything that is given must match. */
 export interface HistoryFilter<Outcome = HistoryOutcome> {
@@ -106,7 +106,7 @@ select ${historyColumns("$8::boolean")}
            and h.consumer || chr(31) || h.source = any ($10::text::text[])
            and ($11::text is null or h.outcome = $11::text)
            and ($12::text is null or h.tenant = $12::text)
-           and ${hasValue("h.producer", "$13", "h.consumer")}
+           and ${hasProducer("h.producer", "$13", "h.consumer")}
            and ${hasValue("h.message_id", "$14", "h.consumer")}
            and ${hasValue("h.message_type", "$15", "h.consumer")}
            and ${hasValue("h.message_key", "$16", "h.consumer")}
@@ -202,13 +202,13 @@ export async function* scanHistory<Outcome extends string = HistoryOutcome>(
   const led = textArray(lead === undefined ? routes : [comparable(given[lead])!, ...encoded]);
   const period = [filter.since?.toISOString() ?? "-infinity", filter.until?.toISOString() ?? "infinity"];
   const sought = [
-    filter.producer,
     sentAs ? sentAs.id : filter.messageId,
     filter.type,
     erased === "only" ? undefined : given.key,
   ];
   const rest = [
     ...[filter.outcome, filter.tenant].map(comparable),
+    soughtProducer(store, filter.producer, decoding),
     ...sought.map((value) => soughtValue(store, value, decoding)),
   ];
   const most = mostRows ?? (bodies ? stepRows.withBodies : stepRows.most);

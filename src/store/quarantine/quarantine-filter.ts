@@ -4,7 +4,7 @@ import { queueOf, type QueueFilter } from "../queue/queue-name.ts";
 import { comparable, safeText } from "../safe-text.ts";
 import type { QuarantineStatus } from "./quarantine-row.ts";
 import { hasRoute } from "../queue/route-names.ts";
-import { hasValue, soughtValue, type Decoding } from "../decoded-values.ts";
+import { hasProducer, hasValue, soughtProducer, soughtValue, type Decoding } from "../decoded-values.ts";
 
 /** Which rows of quarantine. Everything that is given must match. Without a filter: all open rows. */
 export interface QuarantineFilter extends QueueFilter {
@@ -46,7 +46,7 @@ export const matchesFilter = `
    and ($2::text is null or q.code = $2::text)
    and ($3::text is null or q.error_group = $3::text)
    and ($4::text is null or q.tenant = $4::text)
-   and ${hasValue("q.producer", "$5", "q.queue")}
+   and ${hasProducer("q.producer", "$5", "q.queue")}
    and ${hasValue("q.message_id", "$6", "q.queue")}
    and ${hasValue("q.message_type", "$7", "q.queue")}
    and ${hasValue("q.message_key", "$8", "q.queue")}
@@ -128,7 +128,8 @@ export function filterValues(
     );
   }
   const what = [queueOf(filter), code, group, tenant].map(comparable);
-  const names = [producer, messageId, type, key].map((value) => soughtValue(store, value, decoding));
+  const others = [messageId, type, key].map((value) => soughtValue(store, value, decoding));
+  const names = [soughtProducer(store, producer, decoding), ...others];
   // An effect's error is searched only up to its first redacted field. Otherwise the answers would tell what is hidden.
   const sought =
     text === undefined

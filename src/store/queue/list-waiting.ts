@@ -8,7 +8,7 @@ import { endPause, endTenantsPause } from "../workers/report.ts";
 import { lookAgain } from "./parked.ts";
 import { destinationQueue, queueColumns, queueOf, type QueueFilter } from "./queue-name.ts";
 import { hasRoute, routeValue, withRoutes } from "./route-names.ts";
-import { givenValue, hasValue, soughtValue } from "../decoded-values.ts";
+import { givenValue, hasProducer, hasValue, soughtProducer, soughtValue } from "../decoded-values.ts";
 
 /**
  * `ready`: can be processed now. `scheduled`: can be processed from `dueAt` on. `behind`: waits for an earlier message with the
@@ -103,7 +103,7 @@ export const matchesFields = `
        ($1::text is null or w.queue = $1::text)
    and ($2::text is null or w.state = $2::text)
    and ($3::text is null or w.tenant = $3::text)
-   and ${hasValue("w.producer", "$4", "w.queue")}
+   and ${hasProducer("w.producer", "$4", "w.queue")}
    and ${hasValue("w.message_id", "$5", "w.queue")}
    and ${hasValue("w.message_key", "$6", "w.queue")}
    and ${hasValue("w.message_type", "$7", "w.queue")}
@@ -138,7 +138,7 @@ select ((select count(*) from inbox.waiting w where ${matchesFilter})
             where ($1::text is null or b.queue = $1::text)
               and coalesce($2::text, 'ready') = 'ready'
               and ($3::text is null or e.tenant = $3::text)
-              and ($4::text is null or e.producer = ${givenValue("$4")})
+              and ${hasProducer("e.producer", "$4", "b.queue")}
               and ($5::text is null or e.id = ${givenValue("$5")})
               and ($6::text is null or e.key = ${givenValue("$6")})
               and ($7::text is null or e.type = ${givenValue("$7")})
@@ -193,7 +193,8 @@ export async function filterValues(
   filter: WaitingFilter,
 ): Promise<readonly (string | undefined)[]> {
   const { state, tenant, producer, messageId, key, type, code } = filter;
-  const sought = [producer, messageId, key, type].map((value) => soughtValue(store, value, "possible"));
+  const names = [messageId, key, type].map((value) => soughtValue(store, value, "possible"));
+  const sought = [soughtProducer(store, producer, "possible"), ...names];
   const values = [...[queueOf(filter), state, tenant].map(comparable), ...sought, comparable(code)];
   return [...values, await routeValue(store, filter.route)];
 }
