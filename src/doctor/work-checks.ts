@@ -27,7 +27,7 @@ export const workChecks = {
         why: missingKeys.some(({ isUnstored }) => isUnstored)
           ? "Without the key, some could not be stored. Their sender must deliver them again. Others wait for the key."
           : "These wait for the key, and are tried again by themselves.",
-        fix: "Let payloadKeys return the key in every process. Before you remove an old key, run inbox rekey. This shows what waits:",
+        fix: "Let payloadKeys return the key in every process, and in the store of each inboxDestination whose consumer encrypts. Before you remove an old key, run inbox rekey. This shows what waits:",
         commands: ["inbox waiting --state scheduled"],
       }),
     ),

@@ -6,6 +6,7 @@ import { sentAt } from "../message/sent-at.ts";
 import { checkStore } from "../store/check-store.ts";
 import type { NotNew } from "../store/ledger/claim.ts";
 import { accept } from "../store/queue/accept.ts";
+import { encrypts } from "../store/queue/route-names.ts";
 import { openSlots } from "../store/queue/slots.ts";
 import type { StoredMessage } from "../store/queue/stored-message.ts";
 import type { Store } from "../store/store.ts";
@@ -17,7 +18,7 @@ import { destinationRules, repeatableAnyTime } from "./destination-rules.ts";
 import { anything, checkOptions, required, type OptionRules } from "../util/options/option-rules.ts";
 
 export interface InboxDestinationOptions extends DeliveryOptions {
-  /** The store of the receiving inbox: another schema, or another database. */
+  /** The store of the receiving inbox: another schema, or another database. If its consumer has `payloadKeys`, effects wait until this store has them too. */
   readonly store: Store;
   /** The consumer that handles the effects as messages. For several consumers, use several destinations. */
   readonly consumer: string;
@@ -76,6 +77,7 @@ export function inboxDestination(options: InboxDestinationOptions): Destination 
     async deliverBatch(effects): Promise<readonly Answer[]> {
       const messages = effects.map(messageOf);
       try {
+        if (!store.sealer.seals && (await encrypts(store, consumer))) throw lacksKeys;
         const notNew = await accept(store, { consumer, handlerVersion: "1" }, lockTimeoutMs, messages);
         const known = new Map(notNew.map((one) => [one.digest, one]));
         return messages.map((message) => answerOf(message, known.get(message.digest)));
@@ -100,6 +102,11 @@ function answerOf(message: StoredMessage, known: NotNew | undefined): Answer {
     ? sent("known")
     : refused(conflict);
 }
+
+const lacksKeys = new InboxError(
+  "payload-key-missing",
+  "The receiving consumer encrypts its messages. Give inboxDestination its keys: store: postgres(pool, { payloadKeys }).",
+);
 
 const late = new InboxError(
   "late",

@@ -358,9 +358,10 @@ async function keyOf(keys: PayloadKeys | undefined, id: string): Promise<Uint8Ar
   return checkedKey(given instanceof Uint8Array ? given : given.key, id);
 }
 
-/** Whether a stored error, once decrypted, is one of `keyOf` or `notStored`. */
+/** Whether a stored error, once decrypted, is one of `keyOf` or of `inboxDestination`, or `notStored`. */
 export const saysKeyIsMissing = (error: string): boolean =>
   error === notStored ||
+  error.includes("The receiving consumer encrypts") ||
   /(?:stored message is encrypted with the|(?:byId did not return the|There is no|The) payload) key "/.test(
     error,
   );

@@ -1,5 +1,5 @@
 import { nullableNumberArray, textArray } from "../array.ts";
-import { noneIfForbidden, query, queryCommitted, type StoreCore } from "../connection.ts";
+import { noneIfForbidden, onlyValue, query, queryCommitted, type StoreCore } from "../connection.ts";
 import { comparable } from "../safe-text.ts";
 
 /** Says which route handles the messages that a consumer stores under a name. */
@@ -93,9 +93,9 @@ export const lacksHistory = "length(d.applied) <= 1200";
 
 /** By primary key, in one order for all. A row keeps the last 100 digests, of 12 characters each. */
 const reportSql = `
-insert into inbox.declared_route as d (consumer, source, route, applied, history_ms, history_since, reported_at, turns_away)
+insert into inbox.declared_route as d (consumer, source, route, applied, history_ms, history_since, reported_at, turns_away, encrypts)
 select $1::text, r.source, r.route, case when r.history_ms is null then r.applied else rpad(r.applied, 1201) end, r.history_ms,
-       statement_timestamp() - $6::float8 * interval '1 millisecond', statement_timestamp(), r.turns_away::boolean
+       statement_timestamp() - $6::float8 * interval '1 millisecond', statement_timestamp(), r.turns_away::boolean, $8::boolean
   from unnest($2::text::text[], $3::text::text[], $4::text::text[], $5::text::bigint[], $7::text::int[])
        as r (source, route, applied, history_ms, turns_away)
  order by r.source
@@ -103,7 +103,7 @@ on conflict (consumer, source) do update
    set route = excluded.route, history_ms = coalesce(excluded.history_ms, d.history_ms), reported_at = excluded.reported_at,
        applied = rpad(left(rtrim(excluded.applied) || rtrim(d.applied), 1200),
                       case when excluded.history_ms is null then least(length(excluded.applied || rtrim(d.applied)), 1200) else 1201 end),
-       turns_away = coalesce(excluded.turns_away, d.turns_away),
+       turns_away = coalesce(excluded.turns_away, d.turns_away), encrypts = excluded.encrypts,
        history_since = least(d.history_since, excluded.history_since),
        history_lacked_to = case when ${lacksHistory} then excluded.reported_at else d.history_lacked_to end`;
 
@@ -134,8 +134,17 @@ export async function reportRoutes(
     nullableNumberArray(
       reports.map(({ turnsAway }) => (turnsAway === undefined ? undefined : Number(turnsAway))),
     ),
+    store.sealer.seals,
   ]);
 }
+
+/** By primary key. A route that was removed keeps its row, so the last report counts. */
+const encryptsSql = `
+select encrypts from inbox.declared_route where consumer = $1::text and encrypts is not null order by reported_at desc limit 1`;
+
+/** Whether a consumer runs with `payloadKeys`. False if it has never run. */
+export const encrypts = async (store: StoreCore, consumer: string): Promise<boolean> =>
+  (await onlyValue(query(store, encryptsSql, [consumer]))) === true;
 
 /** By primary key. */
 const turningAwaySql = `
