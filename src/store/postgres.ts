@@ -1,4 +1,5 @@
 import { hasCode, InboxError } from "../errors.ts";
+import { storedSecretsPattern } from "../message/credential-headers.ts";
 import { echoOf, ownHidden, type Hidden } from "../message/hidden.ts";
 import { connectionOver, type StoreCore } from "./connection.ts";
 import { driverFor } from "./drivers/detect.ts";
@@ -173,7 +174,8 @@ function storeIn(
           path = await pathFrom(connection, quoted);
           await connection.query("commit");
         }
-        if (!checked && core.histories !== undefined) await beginHistories(own, core.histories);
+        if (!checked && core.histories !== undefined)
+          await beginHistories(own, core.histories, storedSecretsPattern(hidden?.redactHeaders));
         checked = true;
         servers.add(server);
         return connection;

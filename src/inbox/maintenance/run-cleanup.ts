@@ -1,6 +1,7 @@
 import { errorToStore } from "../../message/error-text.ts";
 import { besidePool, type StoreCore } from "../../store/connection.ts";
 import { oldHistory } from "../../store/history/old-history.ts";
+import { scrubHistory } from "../../store/history/scrub-history.ts";
 import {
   giveTask,
   listCleanups,
@@ -104,7 +105,7 @@ async function prepare(store: StoreCore, { pace, onStart }: CleanupRunOptions): 
 }
 
 async function jobsOf(store: StoreCore, { task, firstToday }: TaskLease): Promise<readonly CleanupJob[]> {
-  if (task === "effects") return [await oldEffects(store)];
+  if (task === "effects") return [await oldEffects(store), ...(await scrubHistory(store))];
   const jobs = [await oldMessages(store), ...(await oldHistory(store))];
   return firstToday ? [...jobs, ...(await leftovers(store))] : jobs;
 }

@@ -22,6 +22,11 @@ export const ownHistories: unique symbol = Symbol.for("transactional-inbox.own-h
 export const declareSql =
   "select inbox.declare_history($1::text, $2::text, $3::text::bigint, $4::text, false)";
 
+/** Records which headers stay out of a history. By primary key. */
+const secretsSql = `
+update inbox.declared_route set secret_headers = $3::text
+ where consumer = $1::text and source = $2::text and secret_headers is distinct from $3::text`;
+
 /** Whether an error says that this connection may only read. */
 const isReadOnly = (error: unknown): boolean => hasCode(error, "42501") || hasCode(error, "25006");
 
@@ -32,10 +37,12 @@ const isReadOnly = (error: unknown): boolean => hasCode(error, "42501") || hasCo
 export async function beginHistories(
   connection: Connection,
   { consumer, producer, windows }: DeclaredHistories,
+  secrets: string,
 ): Promise<void> {
   for (const [destination, ms] of windows)
     await connection
       .rows(declareSql, [destinationQueue(destination), consumer, String(ms), producer])
+      .then(() => connection.rows(secretsSql, [destinationQueue(destination), consumer, secrets]))
       .catch((error: unknown) => {
         // After a serialization failure, another process has just done the same.
         if (!isReadOnly(error) && !hasCode(error, "40001")) throw error;
