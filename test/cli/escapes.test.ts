@@ -33,9 +33,14 @@ test("text from producers, handlers, destinations and people cannot steer the te
   const outbox = testOutbox({ store, producer: hostile("producer") });
   const effect = { key: message.key, type: message.type, headers: message.headers, payload: message.payload };
   const destination = hostile("destination");
-  await startRelay(t, desk, {
-    [destination]: async () => refused(new Error(`${hostile("no")}\nforged line`)),
-  });
+  await startRelay(
+    t,
+    desk,
+    {
+      [destination]: async () => refused(new Error(`${hostile("no")}\nforged line`)),
+    },
+    { producer: hostile("producer") },
+  );
   await inTransaction(
     pool,
     async (client) => void (await outbox.send(client, { ...effect, id: hostile("effect"), destination })),

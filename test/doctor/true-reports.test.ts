@@ -105,7 +105,7 @@ test("the doctor's advice ends a backoff whose cause is gone", async (t) => {
   const retry = { delayMs: 3_600_000, maxDelayMs: 3_600_000 };
   const failing = async () =>
     (await doctor(store, { stuckAfterMs: 0 })).find(({ code }) => code === "keeps-failing");
-  await startRelay(t, { store }, { there: { deliver, retry } });
+  await startRelay(t, { store }, { there: { deliver, retry } }, { producer: "shop" });
   await inTransaction(pool, (tx) => outboxOver({ store, producer: "shop" }).send(tx, effect("mail")));
   const { fix, commands } = (await until(failing))!;
   assert.match(fix, /add --retry-now to inbox waiting/);

@@ -160,10 +160,11 @@ test("a history follows its consumer's producer, and an erasure finds an effect 
   const billing = open({ name: "billing", outbox: { producer: "accounts" } }, { history: undefined });
   await ask({ id: "own" });
   await billing.ask({ id: "unclaimed", json: "jane" });
+  await admin.cancel({ ...partner, producer: "accounts", id: "unclaimed" }, ann);
   await relay();
   await billing.ask({ id: "claimed" });
   await billing.relay();
-  assert.deepEqual((await kept()).sort(), ["own sent", "unclaimed sent"]);
+  assert.deepEqual((await kept()).sort(), ["own sent", "unclaimed cancelled"]);
   await admin.eraseMatching("billing", { text: "jane" }, ann, { atMost: 1 });
   assert.deepEqual(await kept(), ["own sent"]);
 });

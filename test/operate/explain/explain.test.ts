@@ -215,6 +215,7 @@ test("it says what became of the effects that a message requested, also before a
       ledger: () => sent(),
       email: ({ id }: { readonly id: string }) => (id === "receipt/m7" ? refused("no such mailbox") : sent()),
     },
+    { producer: consumer },
   );
   const explained = await until(
     () => one(store, "m7"),

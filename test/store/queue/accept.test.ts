@@ -37,6 +37,7 @@ test("stores identity and body in the order given, and hands them out as they ca
       expired: false,
       expiresAt: undefined,
       firstTriedAt: undefined,
+      repeatableUntil: undefined,
       mayHaveArrived: undefined,
       waitedMs: 0,
       origin: undefined,

@@ -58,7 +58,7 @@ export const exceptions: readonly Exception[] = [
   {
     promises: ["work on a key does not overlap", ...ofOrder],
     guide: guarantees,
-    sentence: "**Order between different keys**, or between messages without a key.",
+    sentence: "**Order between different keys**, or between messages without a key, except",
     applies: (world) => world.has("idempotency-key"),
   },
   {
