@@ -188,7 +188,7 @@ test("onProblem of an inbox and of a relay hears what went wrong, before the run
   assert.ok(told[0]!.problem.includes("handler-rejected"));
 
   const relay = createRelay({
-    producer: "shop",
+    producer: consumer,
     ...shared,
     destinations: { there: () => refused(new Error("secret-payload")) },
   });

@@ -39,7 +39,7 @@ async function blocksBehind(t: TestContext, kind: Kind, backlog: number): Promis
     const sources = kind === "messages of a route" ? "'{orders}'" : "null";
     const start = `'${queue}', '${randomUUID()}', 600000, 16, 20, 1000000, '{}', '{}', ${sources}, 20, false`;
     const { rows } = await client.query<{ slot: number; token: string; position: string }>(
-      `select * from take_spread(${start})`,
+      `select * from take_spread_more(${start}, '{}', '{}', 0, '{}', '{}', '{}', null, null)`,
     );
     const { slot, token } = rows[0]!;
     const hand = rows.map(({ position }) => position).join();

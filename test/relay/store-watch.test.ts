@@ -14,7 +14,7 @@ test("a statement that the database refuses is logged as an error, not as an out
   await pool.query(`
     create function refuse() returns trigger language plpgsql as $$ begin raise 'not today'; end $$;
     create trigger refuse before delete on waiting for each row execute function refuse()`);
-  const relay = createRelay({ producer: "orders", store, logger, destinations: { mail: () => sent() } });
+  const relay = createRelay({ producer: "accounting", store, logger, destinations: { mail: () => sent() } });
   onTestEnd(t, () => relay.stop());
   await relay.start();
   await until(() => logged.some((line) => /^error: .*not today/.test(line)));

@@ -6,8 +6,9 @@ import { bundle, testOutbox } from "../outbox/support.ts";
 import { testRandom } from "../support/seed.ts";
 import { effect, openDestination, settleEffects, takeEffects, verdict } from "./support.ts";
 
+const noTopUps = "'{}', '{}', 0, '{}', '{}', '{}', null, null";
 const call = (name: string, most: number, spread = `${most}, false`): string =>
-  `${name}('>there', '00000000-0000-0000-0000-000000000001', 60000, 64, ${most}, 1e9::bigint, '{}', '{}', null, ${spread})`;
+  `${name}('>there' || chr(1) || 'orders', '00000000-0000-0000-0000-000000000001', 60000, 64, ${most}, 1e9::bigint, '{}', '{}', null, ${spread}, ${name === "take_spread_more" ? noTopUps : "null"})`;
 
 /** What a function hands out and leases. Nothing of it remains. */
 async function outcomeOf(tx: pg.PoolClient, name: string, spread: string): Promise<unknown> {
@@ -23,7 +24,7 @@ async function outcomeOf(tx: pg.PoolClient, name: string, spread: string): Promi
   return { taken: taken.rows, slots: slots.rows };
 }
 
-test("take_effects_spread hands out and leases what take_spread does, whatever has happened to the effects", async (t) => {
+test("take_effects_spread_in hands out and leases what take_spread_more does, whatever has happened to the effects", async (t) => {
   const place = await testOutbox(t);
   const { store, pool, outbox, commit } = place;
   await openDestination(store);
@@ -59,18 +60,18 @@ test("take_effects_spread hands out and leases what take_spread does, whatever h
     await steps[pick(steps.length)]!();
     await commit(async (tx) => {
       const spread = ["1000, false", "2, false", "2, true"][round % 3]!;
-      seen.push(await outcomeOf(tx, "take_spread", spread));
-      assert.deepEqual(await outcomeOf(tx, "take_effects_spread", spread), seen.at(-1), `round ${round}`);
+      seen.push(await outcomeOf(tx, "take_spread_more", spread));
+      assert.deepEqual(await outcomeOf(tx, "take_effects_spread_in", spread), seen.at(-1), `round ${round}`);
     });
   }
   assert.ok(seen.filter((one, at) => !isDeepStrictEqual(one, seen[at - 1])).length > 50);
 });
 
-test("ready effects, alone or in bundles, are taken from all slots without take_spread", async (t) => {
+test("ready effects, alone or in bundles, are taken from all slots without take_spread_more", async (t) => {
   const place = await testOutbox(t);
   const { store, pool, outbox, commit } = place;
   await openDestination(store);
-  await pool.query("drop function take_spread");
+  await pool.query("drop function take_spread_more");
   const effects = Array.from({ length: 200 }, (_, i) => effect(`${i}`, { key: `k${i % 90}` }));
   await commit((tx) => outbox.send(tx, effect("reminder", { key: "other", delayMs: 3_600_000 })));
   await commit((tx) => outbox.sendAll(tx, effects.slice(0, 100)));
@@ -93,7 +94,7 @@ for (const analyzed of ["before", "after"])
       await tx.query("analyze waiting");
       await outbox.send(tx, effect("first", { key: "k" }));
       await tx.query(
-        `select from ${call("take_effects_spread", 10)}; update slot set leased_until = null, taken_to = null`,
+        `select from ${call("take_effects_spread_in", 10)}; update slot set leased_until = null, taken_to = null`,
       );
       await outbox.sendAll(
         tx,
@@ -101,14 +102,14 @@ for (const analyzed of ["before", "after"])
       );
       if (analyzed === "after") await tx.query("analyze waiting");
       const before = await rowsRead();
-      const { rowCount } = await tx.query(`select from ${call("take_effects_spread", 10)}`);
+      const { rowCount } = await tx.query(`select from ${call("take_effects_spread_in", 10)}`);
       const read = (await rowsRead()) - before;
       assert.equal(rowCount, 10);
       assert.ok(read < 100, `${read} rows`);
     });
   });
 
-test("the functions that take_effects_spread calls are not forced to use generic plans, which Citus lacks for them", async (t) => {
+test("the functions that take_effects_spread_in calls are not forced to use generic plans, which Citus lacks for them", async (t) => {
   const place = await testOutbox(t);
   const { store, pool, commit } = place;
   await openDestination(store);
@@ -119,7 +120,7 @@ test("the functions that take_effects_spread calls are not forced to use generic
     create trigger note after insert on effect for each row execute function note()`);
   await commit((tx) => bundle(place, tx, [effect("by unpack")]));
   const [first] = await takeEffects(store);
-  await commit((tx) => bundle(place, tx, [effect("by take_spread")]));
+  await commit((tx) => bundle(place, tx, [effect("by take_spread_more")]));
   await takeEffects(store, "there", { done: [first!.lease] });
   assert.deepEqual((await pool.query("select mode from noted")).rows, [{ mode: "auto" }, { mode: "auto" }]);
 });

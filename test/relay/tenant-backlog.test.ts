@@ -41,7 +41,7 @@ for (const [backlog, change] of [
         await tx.query(`set local plan_cache_mode = ${plans}; update slot set leased_until = null`);
         const before = await rowsRead();
         const { rows } = await tx.query(
-          "select message_id as id from take_effects_spread('>there', gen_random_uuid(), 60000, 64, 30, 1000000, '{}', '{}', '{busy}', 30, false) order by 1",
+          "select message_id as id from take_effects_spread_in('>there', gen_random_uuid(), 60000, 64, 30, 1000000, '{}', '{}', '{busy}', 30, false, null) order by 1",
         );
         const read = (await rowsRead()) - before;
         assert.deepEqual(rows, [{ id: "quiet/0" }, { id: "quiet/1" }]);

@@ -35,7 +35,7 @@ function tracing(t: TestContext): () => readonly ReadableSpan[] {
 
 test("one trace leads from the producer through its outbox, the relay and the handler to the effect", async (t) => {
   const spans = tracing(t);
-  const { inbox, store, pool } = await testInbox(t);
+  const { inbox, store, pool } = await testInbox(t, { outbox: { producer: "shop" } });
   const arrived: Effect[] = [];
   const handler = traced(
     (_: Message, { outbox }) => void outbox.send({ destination: "mail", payload: "hello" }),

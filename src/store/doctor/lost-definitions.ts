@@ -19,9 +19,9 @@ export const functionNames = (): readonly string[] =>
    quarantine_effects raise_mark raise_sequence raise_sequences rate_room ration refuse_cancelled refuse_moved
    renew_effects repeatable_ms replace_effect report_progress report_use resend_effects reserve restore_key
    rotate same_payload send send_bundle send_one settle slot_of slots_of_others
-   sort_effects stamp store_behind_from take_effects_spread take_effects_spread_in take_effects_spread_more take_spread take_spread_more
-   unbundle unpack use_rate wait_for_key waiting_sources webhook_lines webhook_state webhooks_ahead
-   webhooks_in_detour with_work withdraw withdraw_by`.split(/\s+/);
+   sort_effects stamp store_behind_from take_effects_spread_in take_effects_spread_more take_spread_more unbundle unpack
+   use_rate wait_for_key waiting_sources webhook_lines webhook_state webhooks_ahead webhooks_in_detour with_work
+   withdraw_by`.split(/\s+/);
 
 /** Reads the catalog only. */
 const lostSql = `

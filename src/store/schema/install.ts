@@ -161,7 +161,9 @@ async function raiseVersion(
   const isNew = installed === 0 && !place.unconverted;
   const missing = isNew ? [] : release.upgrades.filter(({ version }) => version > installed);
   // Only the previous release may be running. Stopping short of its version would leave it a schema without its functions.
-  const isPart = given.isStepwise && missing.length > 1 && installed >= release.previous.schemaVersion;
+  // So would stopping after an upgrade that drops those which its other functions call.
+  const mayStop = installed >= release.previous.schemaVersion && missing[0]?.name !== "inner-functions";
+  const isPart = given.isStepwise && missing.length > 1 && mayStop;
   const upgrades = isPart ? missing.slice(0, 1) : missing;
   const to = isPart ? upgrades[0]!.version : release.schemaVersion;
   const converting = place.unconverted ? conversion() : undefined;

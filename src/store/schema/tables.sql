@@ -933,7 +933,7 @@ do $names$
 declare
   name text;
 begin
-  foreach name in array '{accept,call_earlier,cancel,first_kept,first_waiting,look,look_for,store_behind,take,take_effects,take_from}'::text[] loop
+  foreach name in array '{accept,call_earlier,cancel,first_kept,first_waiting,look,look_for,store_behind,take,take_effects,take_effects_spread,take_from,take_spread,withdraw}'::text[] loop
     continue when to_regprocedure('inbox.' || name || '(cid, cid, cid)') is not null;
     execute format('create function inbox.%I(cid, cid, cid) returns void language sql as %L', name, '');
   end loop;

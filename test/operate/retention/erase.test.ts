@@ -268,7 +268,7 @@ test("with payload keys no table holds the text of a payload, not even in errors
     for (const destination of ["sent", "refused", "failed"]) outbox.send({ destination, payload: text });
   });
   const relay = createRelay({
-    producer: "shop",
+    producer: consumer,
     store,
     destinations: {
       sent: (effect) => sent({ got: effect.text() }),

@@ -3,6 +3,7 @@ import { checkEffect } from "../../../src/outbox/check-effect.ts";
 import { userTransaction } from "../../../src/store/drivers/user-transaction.ts";
 import { conflictIn, sendEffects } from "../../../src/store/effects/send.ts";
 import { listScheduled } from "../../../src/store/effects/list-scheduled.ts";
+import { listUnserved, ownQueue } from "../../../src/store/effects/producers.ts";
 import { ration } from "../../../src/store/effects/ration.ts";
 import { advanceLeastFailed, advanceLines, holdBack } from "../../../src/store/effects/tenant-lines.ts";
 import { mayHaveArrived } from "../../../src/store/quarantine/may-have-arrived.ts";
@@ -77,6 +78,17 @@ export const effectOperations: Operations = {
       await countDelayed(store, { destination: "there" }),
       await admin.retryNow({ messageId: "corrected" }),
     ];
+  },
+  "sort the effects of two producers": async ({ store, inTransaction }) => {
+    const destination = "shared";
+    for (const producer of ["orders", "payroll"])
+      await inTransaction((tx) =>
+        testOutbox({ store, producer }).send(tx, effect("1", { destination, key: "k" })),
+      );
+    await openDestination(store, destination);
+    const taken = await takeEffects(store, destination, { ownQueue: ownQueue(destination, "payroll") });
+    const unserved = (await listUnserved(store)).filter((one) => one.destination === destination);
+    return [taken.map(({ producer }) => producer), unserved];
   },
   "save a breaker once for each version": async ({ store }) => {
     const save = (version: number) =>

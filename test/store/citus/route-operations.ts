@@ -17,7 +17,6 @@ import { entryOf, stored } from "../support.ts";
 import { until } from "../../support/wait.ts";
 import type { Operations } from "./message-operations.ts";
 import { ReservedPlace } from "../../../src/store/queue/reserved-place.ts";
-import { query } from "../../../src/store/connection.ts";
 import { takeAlso } from "../../../src/store/queue/take.ts";
 import { acceptUnapplied } from "../../../src/store/queue/accept-unapplied.ts";
 import { scheduledCall } from "../../support/scheduled-call.ts";
@@ -26,8 +25,6 @@ const ann = { by: "ann", why: "a test" };
 const consumer = "routed";
 
 /** Several handlers of one consumer, and what people do in an incident. */
-const takeNothing = "'00000000-0000-0000-0000-000000000001', 1000, 64, 10, 1000, '{}', '{}', null";
-
 export const routeOperations: Operations = {
   "give up on a failed message": async ({ inboxWith, admin }) => {
     const consumer = "given-up";
@@ -181,10 +178,6 @@ export const routeOperations: Operations = {
       await recordLoneTimeout(store, consumer, timeout),
     ];
   },
-  "take without top-ups": async ({ store }) => [
-    await query(store, `select slot from inbox.take_spread('nobody', ${takeNothing}, 10, false)`),
-    await query(store, `select slot from inbox.take_effects_spread('>nobody', ${takeNothing}, 10, false)`),
-  ],
   "make a scheduled call": async ({ inboxWith, admin }) => {
     const inbox = inboxWith({ consumer: "scheduled" });
     await inbox.accept({ producer: "shop", id: "now", payload: "1" });

@@ -22,7 +22,7 @@ test("a take reads only its own keys in the backlog of another source, and stays
     await client.query("begin");
     const before = await read();
     const { rows } = await client.query<{ message_id: string | null }>(
-      `select message_id from ${schema}.take_spread($1, $2, 10000, 64, 100, 1000000, '{}', '{}', '{live}', 100, false)`,
+      `select message_id from ${schema}.take_spread_more($1, $2, 10000, 64, 100, 1000000, '{}', '{}', '{live}', 100, false, '{}', '{}', 0, '{}', '{}', '{}', null, null)`,
       [inbox.consumer, randomUUID()],
     );
     const entries = (await read()) - before;

@@ -23,7 +23,7 @@ async function costOfTake(
     await client.query("begin");
     const before = await read();
     const { rows } = await client.query(
-      "select from take_spread('accounting', $1, 10000, 64, 100, 1000000, '{}', '{}', $2, 100, false)",
+      "select from take_spread_more('accounting', $1, 10000, 64, 100, 1000000, '{}', '{}', $2, 100, false, '{}', '{}', 0, '{}', '{}', '{}', null, null)",
       [randomUUID(), sources],
     );
     return { taken: rows.length, read: (await read()) - before };

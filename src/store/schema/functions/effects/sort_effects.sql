@@ -41,10 +41,9 @@ begin
     continue when first = one.first;
     -- A relay of 0.12.0 may be sending some, or may have died with them in hand.
     in_hand := '{}';
-    lost := array(select unnest(s.lost) from inbox.slot s where s.queue = queue_name);
-    for held in select s.slot, s.leased_until >= now_at as is_alive from inbox.slot s where s.queue = queue_name and s.leased_until is not null loop
-      in_hand := in_hand || case when held.is_alive then inbox.hand_of(queue_name, held.slot) end;
-      lost := lost || inbox.hand_of(queue_name, held.slot);
+    for held in select s.slot, s.lost, s.leased_until from inbox.slot s where s.queue = queue_name loop
+      in_hand := in_hand || case when held.leased_until >= now_at then inbox.hand_of(queue_name, held.slot) end;
+      lost := lost || held.lost || case when held.leased_until < now_at then inbox.hand_of(queue_name, held.slot) end;
     end loop;
     moved := array(select w.position from inbox.waiting w
                     where w.position = any (one.positions[1:20000]) and w.position <> all (in_hand) for update skip locked);

@@ -1,5 +1,5 @@
--- As take_spread, for a destination. Takes the ready effects of all slots with four statements. Calls take_spread if it meets
--- anything else: a retry or delay that is due, a held key, a cancellation, a lease that ran out, or another relay.
+-- As take_spread_more, for a destination and without top-ups. Takes the ready effects of all slots with four statements.
+-- Calls take_spread_more if it meets anything else: a retry or delay that is due, a held key, a cancellation, a lease that ran out, or another relay.
 -- queue_name and only_slot: as for own_slots. may_have_deadline: if false, deadlines has no row for the effect.
 create or replace function inbox.take_effects_spread_in(
   queue_name text, worker uuid, lease_ms int, most_slots int, most_rows int, most_bytes bigint, done_slots smallint[],
@@ -24,7 +24,7 @@ declare
   minute_ago timestamptz;
   too_late timestamptz;
   oldest xid8;
-  -- As in take_spread.
+  -- As in take_spread_more.
   arrived constant bigint := case when pg_catalog.pg_current_xact_id_if_assigned() is null
                                   then coalesce(pg_catalog.pg_sequence_last_value('inbox.position'::regclass), 0) else 0 end;
   taker constant text := queue_name;
@@ -49,7 +49,7 @@ begin
       started := clock_timestamp();
       minute_ago := started - interval '1 minute';
       too_late := started + interval '1 second';
-      -- As in take_spread, this is read before any slot is searched.
+      -- As in take_spread_more, this is read before any slot is searched.
       oldest := pg_snapshot_xmin(pg_current_snapshot());
       -- One snapshot, and no lock yet. By waiting_ready: one probe for each free slot, until the hand is full.
       -- With "slot =", the planner could get the order from the primary key, and read the backlog for each slot.
@@ -128,7 +128,7 @@ begin
                      array_agg(v.whole) as wholes, array_agg(v.settled) as settleds, array_agg(v.hand) as hands
                 from visited v) v;
       exit at_once when seen.needs_care;
-      -- As in take_spread, bundles are unpacked when little is left, and thousands of effects at once.
+      -- As in take_spread_more, bundles are unpacked when little is left, and thousands of effects at once.
       exit when pass = 2 or seen.bundle is null or seen.size > most_rows / 2;
       exit when inbox.unpack(queue_name, greatest(most_rows * 4, 4096)) = 0;
     end loop;
@@ -173,7 +173,7 @@ begin
 
     lease_end := clock_timestamp() + lease_ms * interval '1 millisecond';
     newest := pg_catalog.pg_current_xact_id();
-    -- The marks move as in take_spread. Nothing is due in these slots, and a hand begins with the first ready effect of its slot.
+    -- The marks move as in take_spread_more. Nothing is due in these slots, and a hand begins with the first ready effect of its slot.
     update inbox.slot s
        set lease_token = case when v.hand is null then s.lease_token else lease end,
            leased_until = case when v.hand is not null then lease_end end,
@@ -196,7 +196,7 @@ begin
   end;
   return query
     select t.*, true
-      from inbox.take_spread(taker, worker, lease_ms, most_slots, most_rows, most_bytes, done_slots, done_tokens, passed,
-                             slot_rows, oldest_first) t;
+      from inbox.take_spread_more(taker, worker, lease_ms, most_slots, most_rows, most_bytes, done_slots, done_tokens, passed,
+                                  slot_rows, oldest_first, '{}', '{}', 0, '{}', '{}', '{}', null, null) t;
 end
 $$;

@@ -1,5 +1,5 @@
 -- As take_spread_more, for a destination. With in_turn, free and leased slots take turns. Otherwise the free ones come first, because
--- take_effects_spread takes from them with fewer statements.
+-- take_effects_spread_in takes from them with fewer statements.
 create or replace function inbox.take_effects_spread_more(
   queue_name text, worker uuid, lease_ms int, most_slots int, most_rows int, most_bytes bigint, done_slots smallint[],
   done_tokens bigint[], passed text[], slot_rows int, oldest_first bool, own_slots smallint[], own_tokens bigint[],
@@ -19,8 +19,8 @@ declare
 begin
   if not in_turn then
     return query
-      select * from inbox.take_effects_spread(queue_name, worker, lease_ms, most_slots, most_rows, most_bytes, done_slots, done_tokens,
-                                              passed, slot_rows, oldest_first);
+      select * from inbox.take_effects_spread_in(queue_name, worker, lease_ms, most_slots, most_rows, most_bytes, done_slots, done_tokens,
+                                                 passed, slot_rows, oldest_first, null);
     get diagnostics handed = row_count;
   end if;
   return query
