@@ -14,6 +14,10 @@ declare
 begin
   for one in select c.* from inbox.cancellation c where c.queue = queue_name and c.slot = slot_number loop
     if one.pending then
+      -- sort_effects may have moved the effect before this cancellation was committed.
+      update inbox.cancellation c set slot = w.slot from inbox.waiting w
+       where c.queue = queue_name and c.slot = slot_number and c.id = one.id and w.position = one.position and w.slot <> slot_number;
+      continue when found;
       continue when exists (select from inbox.slot s
                              where s.queue = queue_name and s.slot = slot_number and s.leased_until is not null and one.position = any (s.in_hand));
       perform from inbox.waiting w where w.position = one.position and w.state <> 'discarded' for update skip locked;

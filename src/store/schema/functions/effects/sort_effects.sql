@@ -48,6 +48,7 @@ begin
     moved := array(select w.position from inbox.waiting w
                     where w.position = any (one.positions[1:20000]) and w.position <> all (in_hand) for update skip locked);
     update inbox.waiting w set slot = first + w.slot % 64 where w.position = any (moved);
+    update inbox.cancellation c set slot = first + c.slot % 64 where c.queue = queue_name and c.position = any (moved);
     perform inbox.deadlines(moved[1:1], array(select unnest(moved) intersect select unnest(lost)));
     update inbox.parked_key k set due_at = now_at where k.queue = queue_name and k.due_at > now_at;
     -- Failures of these effects may have caused the pauses of the first slots.
