@@ -62,7 +62,7 @@ const settings = {
   autovacuum: "off",
   jit: "off",
   deadlock_timeout: "20ms",
-  max_connections: String(20 + 60 * parallel),
+  max_connections: String(20 + 80 * parallel),
 };
 const server = await startTestServer(settings, "trust", major);
 const setup: PlayerSetup = { serverUrl: server.url, replicas, product, beside };

@@ -1,17 +1,14 @@
 import { randomFor } from "../simulation/chance.ts";
-import { Books, isRunning, type Fault } from "./judge/books.ts";
+import { Books, type Fault } from "./judge/books.ts";
 import { judgeEnding } from "./judge/ending.ts";
 import { reportWait } from "./judge/explain.ts";
 import { Spin } from "./judge/spin.ts";
 import { tickMs, Waits } from "./judge/waits.ts";
-import { routesOf, type Scenario, type Slots } from "./scenario.ts";
-import { runApplication } from "./world/application.ts";
+import type { Scenario, Slots } from "./scenario.ts";
 import { sleep } from "./world/clock.ts";
-import { consumerOf } from "./world/consumer.ts";
-import { Link } from "./world/link.ts";
+import { Deployment } from "./world/deployment.ts";
 import type { Network } from "./world/network.ts";
 import type { Product } from "./world/product.ts";
-import { Replica } from "./world/replica.ts";
 
 /** What all seeds of a player share. */
 export interface Stage {
@@ -29,6 +26,7 @@ export interface Played {
   readonly diary: readonly string[];
   readonly longestWaitMs: number;
   readonly calls: number;
+  readonly storedWebhooks: number;
   readonly statements: number;
 }
 
@@ -36,29 +34,30 @@ export interface Played {
 const longestMs = 150_000;
 const longestStopMs = 60_000;
 /** An older release has waits and late calls of its own. */
-const judgedBeside = new Set(["never done", "loss", "double", "order", "overlap", "error"]);
+const judgedBeside = new Set(["never done", "loss", "double", "order", "overlap", "wrong receiver", "error"]);
 
 /** Plays one scenario, and judges it. */
 export async function play(stage: Stage, scenario: Scenario): Promise<Played> {
-  const { network, url, slots, product, beside } = stage;
+  const { network, slots, beside } = stage;
   await network.outside((database) => database.reset());
   network.random = randomFor(scenario.seed, "network");
   const chance = randomFor(scenario.seed, "product");
   Math.random = () => chance.next();
-  const books = new Books(scenario);
+  const diary: string[] = [];
+  const scenarios = scenario.neighbor === undefined ? [scenario] : [scenario, scenario.neighbor];
+  const allBooks = new Map(scenarios.map((one) => [one.consumer, new Books(one, diary)]));
+  const books = allBooks.get(scenario.consumer)!;
   const fail = (error: unknown): void => books.fault("error", (error as Error).stack ?? String(error));
   process.on("unhandledRejection", fail);
-  const replicas = Array.from({ length: scenario.replicas }, (_, number) => {
-    const own = number === scenario.replicas - 1 ? (beside ?? product) : product;
-    return new Replica({ product: own, books, link: new Link(network), url, number });
-  });
-  const link = new Link(network);
-  const pool = link.pool(url, 8);
-  const routes = [...new Set(replicas.flatMap(({ number }) => routesOf(scenario, number)))];
-  const consumer = consumerOf({ product, books, pool, replica: -1, routes });
-  const waits = new Waits(books, slots, replicas);
-  const spin = new Spin(books);
-  const statementsSoFar = (): number => replicas.reduce((sum, one) => sum + one.link.statements, 0);
+  const deployments = [...allBooks.values()].map((own) => new Deployment({ ...stage, books: own, allBooks }));
+  // Each consumer is judged as if it were alone, so the other one excuses no wait.
+  const judges = deployments.map(({ books, replicas }) => ({
+    books,
+    replicas,
+    waits: new Waits(books, slots, replicas),
+    spin: new Spin(books),
+  }));
+  const statementsSoFar = (): number => deployments.reduce((sum, one) => sum + one.statements, 0);
   const applied = async (): Promise<string[]> =>
     (
       await network.outside((database) =>
@@ -66,50 +65,47 @@ export async function play(stage: Stage, scenario: Scenario): Promise<Played> {
       )
     ).map(({ id }) => id);
   const isDone = async (): Promise<boolean> =>
-    [...books.entries.values()].every((entry) => books.isOver(entry)) &&
-    !books.calls.some(isRunning) &&
+    judges.every(({ books }) => books.areAllOver()) &&
     (scenario.part === "relay" || new Set(await applied()).size === books.entries.size);
 
-  await consumer.store();
-  for (const replica of replicas) await replica.start();
-  books.open();
+  for (const one of scenario.isNeighborFirst ? deployments.toReversed() : deployments) await one.prepare();
+  for (const one of allBooks.values()) one.open();
   const statementsOfStart = statementsSoFar();
   let isActing = true;
-  void Promise.all([
-    runApplication({ books, consumer, pool, replicas }),
-    scenario.trouble && replicas[0]!.suffer(scenario.trouble),
-  ])
+  void Promise.all(deployments.map((one) => one.act()))
     .catch(fail)
     .finally(() => (isActing = false));
   while (books.time < longestMs && (isActing || !(await isDone()))) {
     await sleep(tickMs);
-    spin.tick(replicas.map((one) => one.link.transactions));
-    for (const entry of waits.tick().slice(0, 3))
-      await network.outside((database) => reportWait(database, books, waits, entry));
+    for (const { books, replicas, waits, spin } of judges) {
+      spin.tick(replicas.map((one) => one.link.transactions));
+      for (const entry of waits.tick().slice(0, 3))
+        await network.outside((database) => reportWait(database, books, waits, entry));
+    }
   }
   const statements = statementsSoFar() - statementsOfStart;
   // A double or a call after a cancel may still come.
   await sleep(1_500);
 
-  const stopping = Promise.all([
-    ...replicas.map((one) => one.stop()),
-    consumer.close().then(() => pool.end()),
-  ]);
+  const stopping = Promise.all(deployments.map((one) => one.stop()));
   if ((await Promise.race([stopping.catch(fail), sleep(longestStopMs)])) === true)
     books.fault("error", "A replica does not stop.");
-  for (const one of [link, ...replicas.map((replica) => replica.link)]) one.cut();
+  for (const one of deployments) one.cut();
   await sleep(1);
-  judgeEnding(books, await applied());
+  for (const one of allBooks.values()) judgeEnding(one, await applied());
   process.off("unhandledRejection", fail);
-  const faults = [...books.faults.values()].filter(
-    ({ kind }) => beside === undefined || judgedBeside.has(kind),
+  const faults = [...allBooks].flatMap(([name, one]) =>
+    [...one.faults.values()]
+      .filter(({ kind }) => beside === undefined || judgedBeside.has(kind))
+      .map(({ kind, text }) => ({ kind, text: allBooks.size > 1 ? `in ${name}, ${text}` : text })),
   );
   return {
     scenario,
     faults,
-    diary: books.diary,
-    longestWaitMs: waits.longestMs,
-    calls: books.calls.length,
+    diary,
+    longestWaitMs: Math.max(...judges.map(({ waits }) => waits.longestMs)),
+    calls: judges.reduce((sum, one) => sum + one.books.calls.length, 0),
+    storedWebhooks: books.storedWebhooks,
     statements,
   };
 }

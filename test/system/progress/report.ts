@@ -1,4 +1,10 @@
 import type { Played } from "./play.ts";
+import type { Scenario } from "./scenario.ts";
+
+const linesOf = ({ jobs, neighbor, ...scenario }: Scenario): string[] => [
+  ...[scenario, ...jobs].map((one) => JSON.stringify(one)),
+  ...(neighbor === undefined ? [] : linesOf(neighbor)),
+];
 
 /** Prints each seed that breaks, and a line for each story at the end. */
 export class Report {
@@ -16,13 +22,18 @@ export class Report {
   }
 
   add({ diary, ...played }: Played): void {
-    const { jobs, ...scenario } = played.scenario;
+    const { scenario } = played;
     const story = `${scenario.part} ${scenario.story}`;
     this.#stories.set(story, [...(this.#stories.get(story) ?? []), played]);
-    if (this.#isVerbose)
-      console.log([...[scenario, ...jobs].map((one) => JSON.stringify(one)), ...diary].join("\n"));
+    if (this.#isVerbose) console.log([...linesOf(scenario), ...diary].join("\n"));
     if (played.faults.length === 0) return void this.#held++;
-    const events = [story, scenario.trouble?.kind, scenario.isScheduled && "runDue"]
+    const events = [
+      story,
+      scenario.trouble?.kind,
+      scenario.isScheduled && "runDue",
+      scenario.neighbor && "two consumers",
+      scenario.webhooks && "webhooks",
+    ]
       .filter(Boolean)
       .join(", ");
     this.breaks(
@@ -49,6 +60,10 @@ export class Report {
         `${story.padEnd(28)}${broken} of ${all.length} break, longest wait ${longest} ms, ${perCall} statements a call`,
       );
     }
+    const played = [...this.#stories.values()].flat();
+    const shared = played.filter(({ scenario }) => scenario.neighbor !== undefined).length;
+    const stored = played.reduce((total, one) => total + one.storedWebhooks, 0);
+    console.log(`${shared} seeds had two consumers, and ${stored} webhooks were stored.`);
     const seconds = Math.round((performance.now() - this.#startedAt) / 1_000);
     console.log(`${this.#held} seeds hold, and ${this.#broken} break (${seconds} s).`);
     return this.#broken === 0;

@@ -41,17 +41,33 @@ export interface Plot {
   readonly routes?: readonly (readonly string[])[];
 }
 
+/** How the jobs arrive as webhooks. The route stores those that fail, wait for `storeAfterMs`, or come during its pause. */
+export interface Webhooks {
+  readonly storeAfterMs: number;
+  /** For how long from the start an operator has paused the route. */
+  readonly pausedForMs: number | undefined;
+}
+
 /** All that a seed decides. */
 export interface Scenario extends Plot {
   readonly seed: number;
   readonly story: string;
   readonly part: "relay" | "worker";
+  /** The consumer's name, which is also the producer of its effects. */
+  readonly consumer: string;
   readonly replicas: number;
+  /** When the replicas start, if not before the scenario. */
+  readonly startAtMs?: number | undefined;
   readonly trouble: Trouble | undefined;
   /** Whether the replicas call `runDue` in place of `start`. */
   readonly isScheduled: boolean;
   /** Whether the replicas hear of single jobs from their commits: a handler requests each effect, and a replica accepts each message. */
   readonly hearsCommits: boolean;
+  readonly webhooks?: Webhooks | undefined;
+  /** A second consumer in the same schema. It uses the same destination name, tenants, keys and ids, but has its own receiver. */
+  readonly neighbor?: Scenario | undefined;
+  /** Whether the neighbor starts before this consumer, and so gets the first slots. */
+  readonly isNeighborFirst?: boolean;
 }
 
 /** The slot of each key that a story may use. */

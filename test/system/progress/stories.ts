@@ -171,10 +171,8 @@ const stories = [
   ...Object.entries({ ...ofBoth, twoRoutes }).map((one) => ["worker", ...one] as const),
 ];
 
-/** Makes the scenario of a seed. The stories take turns, so a few seeds in a row have them all. */
-export function scenarioOf(seed: number, replicas: number, slots: Slots): Scenario {
-  const [part, story, tell] = stories[seed % stories.length]!;
-  const random = randomFor(seed, "story");
+function plotOf(tell: Story, setting: Omit<Setting, "newKey">, slots: Slots): Plot {
+  const { random } = setting;
   const unused = [...slots.keys()].slice(2);
   const newKey = (shareInHotSlot = 0): string => {
     const at = random.chance(shareInHotSlot)
@@ -182,12 +180,56 @@ export function scenarioOf(seed: number, replicas: number, slots: Slots): Scenar
       : -1;
     return unused.splice(at >= 0 ? at : random.whole(0, unused.length - 1), 1)[0]!;
   };
-  const plot = tell({ random, isRelay: part === "relay", replicas, newKey });
+  const plot = tell({ ...setting, newKey });
   const jobs = plot.jobs.toSorted((a, b) => a.atMs - b.atMs).map((job, n) => ({ ...job, id: `j${n}` }));
+  return { ...plot, jobs };
+}
+
+/** Its calls keep the slot of `hotKey` busy. It has no rate limit, because consumers share the limit of a destination's name. */
+function withNeighbor(scenario: Scenario, random: Random, slots: Slots): Scenario {
+  const { seed, part, replicas } = scenario;
+  const [story, tell] = random.pick(Object.entries({ busyKey, slowBesideQuick, sharedKeyName }));
+  const neighbor: Scenario = {
+    ...plotOf(tell, { random, isRelay: true, replicas }, slots),
+    rateLimit: undefined,
+    seed,
+    story,
+    part,
+    consumer: "payroll",
+    replicas,
+    startAtMs: random.pick([undefined, undefined, 1_000, 4_000]),
+    trouble: undefined,
+    isScheduled: false,
+    hearsCommits: random.chance(0.5),
+  };
+  return { ...scenario, neighbor, isNeighborFirst: random.chance(0.5) };
+}
+
+/** A new webhook may overtake one that has failed, so only the last job of a key keeps its failures. */
+function withWebhooks(scenario: Scenario, random: Random): Scenario {
+  const jobs = scenario.jobs.map((job, n, all) =>
+    all.slice(n + 1).some(({ tenant, key }) => tenant === job.tenant && key === job.key)
+      ? { ...job, failures: 0, hangs: false }
+      : job,
+  );
+  // An operator can pause only a route that a process has reported, and the first scheduled call comes later.
+  const pausedForMs = scenario.isScheduled ? undefined : random.pick([undefined, undefined, 1_200, 2_700]);
+  return { ...scenario, jobs, webhooks: { storeAfterMs: random.pick([100, 900]), pausedForMs } };
+}
+
+/** Makes the scenario of a seed. The stories take turns, so a few seeds in a row have them all. */
+export function scenarioOf(seed: number, replicas: number, slots: Slots): Scenario {
+  const [part, story, tell] = stories[seed % stories.length]!;
+  const isRelay = part === "relay";
+  const plot = plotOf(tell, { random: randomFor(seed, "story"), isRelay, replicas }, slots);
   const chance = randomFor(seed, "trouble");
   const kind = chance.chance(0.2) ? chance.pick(["cut", "restart"] as const) : undefined;
   const trouble = kind && { kind, atMs: chance.whole(0, 3_000), forMs: chance.pick([10, 500, 2_000]) };
   const isScheduled = trouble === undefined && chance.chance(0.1);
   const hearsCommits = chance.chance(0.5);
-  return { ...plot, seed, story, part, replicas, jobs, trouble, isScheduled, hearsCommits };
+  const consumer = "shop";
+  const scenario = { ...plot, seed, story, part, consumer, replicas, trouble, isScheduled, hearsCommits };
+  const extras = randomFor(seed, "extras");
+  if (isRelay) return extras.chance(0.2) ? withNeighbor(scenario, extras, slots) : scenario;
+  return plot.routes === undefined && extras.chance(0.35) ? withWebhooks(scenario, extras) : scenario;
 }

@@ -32,20 +32,24 @@ export interface Fault {
   readonly text: string;
 }
 
-/** What the application, the destination and the handlers have seen. A time that has not come is `Infinity`. */
+/** What one consumer's application, destination and handlers have seen. A time that has not come is `Infinity`. */
 export class Books {
   readonly scenario: Scenario;
   readonly entries = new Map<string, Entry>();
   readonly calls: Call[] = [];
   /** The first fault of each kind. */
   readonly faults = new Map<string, Fault>();
-  readonly diary: string[] = [];
+  readonly diary: string[];
   /** When a replica lost its connections. */
   cutAt = Infinity;
+  /** How many webhooks got the response 202. */
+  storedWebhooks = 0;
   #zero = now();
 
-  constructor(scenario: Scenario) {
+  /** All consumers of a seed write to one diary. */
+  constructor(scenario: Scenario, diary: string[]) {
     this.scenario = scenario;
+    this.diary = diary;
     const lines = new Map<string, Entry[]>();
     for (const job of scenario.jobs) {
       const name = job.key === undefined ? job.id : `${job.tenant} ${job.key}`;
@@ -75,7 +79,7 @@ export class Books {
   }
 
   note(text: string): void {
-    this.diary.push(`${String(this.time).padStart(6)} ${text}`);
+    this.diary.push(`${String(this.time).padStart(6)} ${this.scenario.consumer}: ${text}`);
   }
 
   fault(kind: string, text: string): void {
@@ -86,6 +90,11 @@ export class Books {
   /** Whether nothing more needs to happen to a job. */
   isOver(entry: Entry): boolean {
     return Math.min(entry.succeededAt, entry.cancelledAt, expiryOf(entry)) <= this.time;
+  }
+
+  /** Whether all jobs are over, and no call runs. */
+  areAllOver(): boolean {
+    return this.entries.values().every((entry) => this.isOver(entry)) && !this.calls.some(isRunning);
   }
 }
 

@@ -24,6 +24,7 @@ function judgeTime(books: Books, entry: Entry): void {
   if (time > entry.cancelledAt + cancelMs)
     books.fault("call after a cancel", `${text}, cancelled at ${entry.cancelledAt}`);
   if (time < entry.storingAt + (entry.job.delayMs ?? 0)) books.fault("call before its time", text);
+  if (time < (books.scenario.webhooks?.pausedForMs ?? 0)) books.fault("call during a pause", text);
   if (time > expiryOf(entry) + transitMs) books.fault("call after the lifetime", text);
   if (entry.succeededAt <= time && books.cutAt > time) books.fault("double", text);
 }

@@ -22,8 +22,8 @@ export async function reportWait(
     `select jsonb_strip_nulls(to_jsonb(w) - 'payload' - 'headers') as row, jsonb_strip_nulls(to_jsonb(s)) as slot,
        w.due_at > now() as "isPutOff", s.leased_until > now() as "isLeased",
        s.taken_at < now() - interval '2 seconds' as "isOldLease"
-     from inbox.waiting w left join inbox.slot s using (queue, slot) where w.message_id = $1`,
-    [entry.job.id],
+     from inbox.waiting w left join inbox.slot s using (queue, slot) where w.message_id = $1 and w.producer = $2`,
+    [entry.job.id, books.scenario.consumer],
   );
   const isSlotUsed = books.calls.some(
     ({ entries, endedAt }) =>

@@ -40,6 +40,7 @@ export class Waits {
   tick(): Entry[] {
     const { time, cutAt, calls, entries, scenario } = this.#books;
     if (time >= cutAt && time < cutAt + afterCutMs) return [];
+    if (time < (scenario.webhooks?.pausedForMs ?? 0)) return [];
     // A replica that stops keeps its slots until its calls have ended. Scheduled calls end when all work is in other hands.
     if (
       this.#replicas.some(({ isStopping }) => isStopping) ||

@@ -4,6 +4,7 @@ import type { Books, Entry } from "../judge/books.ts";
 import { routesOf } from "../scenario.ts";
 import { sleep } from "./clock.ts";
 import type { Replica } from "./replica.ts";
+import { sendWebhooks } from "./webhook-sender.ts";
 
 export interface Application {
   readonly books: Books;
@@ -17,7 +18,8 @@ const mostSingle = 8;
 
 /** Stores and cancels the scenario's jobs at their times, one transaction after the other. */
 export async function runApplication(application: Application): Promise<void> {
-  const { books } = application;
+  const { books, replicas } = application;
+  if (books.scenario.webhooks !== undefined) return sendWebhooks(books, replicas);
   const entries = [...books.entries.values()];
   const stores = [...Map.groupBy(entries, ({ job }) => job.atMs)].flatMap(([atMs, group]) =>
     books.scenario.hearsCommits && group.length <= mostSingle

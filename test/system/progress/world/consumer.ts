@@ -1,7 +1,7 @@
 import type pg from "pg";
 import type { HandlerEffect } from "../../../../src/inbox/handlers/handler-outbox.ts";
 import type { Consumer, MessageHandler } from "../../../../src/index.ts";
-import type { Destination } from "../../../../src/relay.ts";
+import type { Destination, Effect } from "../../../../src/relay.ts";
 import { show, type Books, type Call } from "../judge/books.ts";
 import { judgeCall } from "../judge/calls.ts";
 import { recipientOf, retry, timeoutMs } from "../scenario.ts";
@@ -10,7 +10,11 @@ import type { Product } from "./product.ts";
 
 export interface ConsumerParts {
   readonly product: Product;
+  /** Whether it is an older release beside the working tree. The relay of 0.12.0 sends the effects of all producers. */
+  readonly isOlder: boolean;
   readonly books: Books;
+  /** The books of all consumers, by their names. */
+  readonly allBooks: ReadonlyMap<string, Books>;
   readonly pool: pg.Pool;
   readonly replica: number;
   readonly routes: readonly string[];
@@ -25,7 +29,8 @@ const requests: { readonly handler: MessageHandler } = {
 export function consumerOf(parts: ConsumerParts): Consumer {
   const { product, books, pool, replica, routes } = parts;
   const note = (text: string): void => books.note(`replica ${replica} logs: ${text}`);
-  const common = { name: "shop", pool, logger: { debug() {}, info() {}, warn: note, error: note } };
+  const { consumer: name, webhooks } = books.scenario;
+  const common = { name, pool, logger: { debug() {}, info() {}, warn: note, error: note } };
   if (books.scenario.part === "relay") {
     const destinations = { out: { via: () => destinationOf(parts) } };
     return product.defineConsumer({ ...common, destinations, ...(replica < 0 && { routes: { requests } }) });
@@ -37,12 +42,16 @@ export function consumerOf(parts: ConsumerParts): Consumer {
     if (!(await answer(parts, [id], signal))) throw new Error("The handler has failed.");
     await (tx as pg.PoolClient).query("insert into applied (id) values ($1)", [id]);
   };
+  const route = webhooks && {
+    format: product.formats.json({ producer: "shop", idPath: "/id", tenantPath: "/tenant", keyPath: "/key" }),
+    webhook: { verify: false, keepFailed: true, storeAfterMs: webhooks.storeAfterMs } as const,
+  };
   return product.defineConsumer({
     ...common,
     retry,
     lanes: books.scenario.calls,
     handlerTimeoutMs: timeoutMs,
-    routes: Object.fromEntries(routes.map((name) => [name, { handler }])),
+    routes: Object.fromEntries(routes.map((one) => [one, { ...route, handler }])),
   });
 }
 
@@ -52,10 +61,10 @@ function destinationOf(parts: ConsumerParts): Destination {
   const { calls: concurrency, maxBatch, rateLimit, recipients } = scenario;
   const options = { concurrency, timeoutMs, retry, rateLimit };
   const send = async (
-    ids: readonly string[],
+    effects: readonly Effect[],
     signal: AbortSignal,
   ): Promise<ReturnType<Product["sent" | "again"]>> =>
-    (await answer(parts, ids, signal))
+    (await receive(parts, effects, signal))
       ? product.sent()
       : product.again(new Error("The call has failed."), { fault: "effect" });
   if (maxBatch !== undefined)
@@ -63,14 +72,12 @@ function destinationOf(parts: ConsumerParts): Destination {
       ...options,
       maxBatch,
       async deliverBatch(effects, { signal }) {
-        const given = await send(
-          effects.map(({ id }) => id),
-          signal,
-        );
-        return effects.map(() => given);
+        const ofProducers = [...Map.groupBy(effects, ({ producer }) => producer)];
+        const given = new Map(ofProducers.map(([producer, own]) => [producer, send(own, signal)]));
+        return Promise.all(effects.map(({ producer }) => given.get(producer)!));
       },
     };
-  const deliver: Destination["deliver"] = ({ id }, { signal }) => send([id], signal);
+  const deliver: Destination["deliver"] = (effect, { signal }) => send([effect], signal);
   if (recipients === undefined) return { ...options, deliver };
   if (recipients === "custom")
     return { ...options, deliver, recipientOf: ({ tenant }) => recipientOf(scenario, tenant)! };
@@ -79,6 +86,21 @@ function destinationOf(parts: ConsumerParts): Destination {
     throw new Error("No request is made.");
   };
   return { ...product.webhookDestination({ ...options, endpoint }), deliver };
+}
+
+/** Plays this consumer's receiver for effects of one producer. The call goes into that producer's books. */
+function receive(parts: ConsumerParts, effects: readonly Effect[], signal: AbortSignal): Promise<boolean> {
+  const { id, producer } = effects[0]!;
+  const books = parts.allBooks.get(producer)!;
+  if (books !== parts.books && !parts.isOlder) {
+    const text = `${show(books.entries.get(id)!)} went to the receiver of ${parts.books.scenario.consumer}`;
+    books.fault("wrong receiver", `${text} at ${books.time}`);
+  }
+  return answer(
+    { ...parts, books },
+    effects.map((effect) => effect.id),
+    signal,
+  );
 }
 
 /** Plays the other side of one call, and enters it in the books. Resolves with whether it has succeeded. */

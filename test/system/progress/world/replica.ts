@@ -1,15 +1,11 @@
 import type { Consumer, Service } from "../../../../src/index.ts";
-import type { Books } from "../judge/books.ts";
 import type { Presence } from "../judge/waits.ts";
 import { routesOf, schedule, type Trouble } from "../scenario.ts";
 import { sleep } from "./clock.ts";
-import { consumerOf } from "./consumer.ts";
+import { consumerOf, type ConsumerParts } from "./consumer.ts";
 import type { Link } from "./link.ts";
-import type { Product } from "./product.ts";
 
-export interface ReplicaParts {
-  readonly product: Product;
-  readonly books: Books;
+export interface ReplicaParts extends Pick<ConsumerParts, "product" | "isOlder" | "books" | "allBooks"> {
   readonly link: Link;
   readonly url: string;
   readonly number: number;
@@ -42,13 +38,13 @@ export class Replica implements Presence {
   }
 
   async start(): Promise<void> {
-    const { product, books, link, url, number } = this.#parts;
+    const { books, link, url, number } = this.#parts;
     const routes = routesOf(books.scenario, number);
     const pool = link.pool(
       url,
       books.scenario.part === "relay" ? 4 : books.scenario.calls * routes.length + 3,
     );
-    const consumer = (this.consumer = consumerOf({ product, books, pool, replica: number, routes }));
+    const consumer = (this.consumer = consumerOf({ ...this.#parts, pool, replica: number, routes }));
     const ending = new AbortController();
     const calling = books.scenario.isScheduled ? this.#callOnSchedule(consumer, ending.signal) : undefined;
     const service: Service | undefined = calling
