@@ -156,7 +156,10 @@ async function rollout(t: TestContext) {
         if (fate === "stoppedLate") lateCancels.push(head!);
       }
     }
+    // A relay may still begin a call in the second after a cancel.
+    const noticed = AbortSignal.timeout(1_000);
     async function answer(): Promise<void> {
+      await until(() => noticed.aborted);
       const ended = heads.filter(({ calls }) => calls.some(({ status }) => status !== undefined));
       assert.deepEqual(ended.map(show), []);
       const isSorted = async () => (await count("unsorted_queue where queue = '>partner'")) === 0;
@@ -264,7 +267,11 @@ describe("an upgrade from 0.12.0 and a rollback", { concurrency: 2 }, () => {
         new Set(
           effects.slice(since).flatMap((one) => one.calls.map(({ release }) => release + one.producer)),
         );
-      await until(senders, ({ size }) => size === 4);
+      await until(
+        senders,
+        ({ size }) => size === 4,
+        () => [...senders()],
+      );
       await traffic.moreRounds(6);
 
       // The working tree runs alone. A hold stops only its own producer's effects.

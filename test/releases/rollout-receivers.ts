@@ -1,9 +1,10 @@
 // The other side of effects-rollout.slow.test.ts: a real HTTP server for each producer, and what must hold for their calls.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
+import type * as effectIds from "../../src/outbox/effect-id.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { importReleased } from "./build-release.ts";
 
@@ -36,9 +37,7 @@ export interface Call {
   status?: number;
 }
 
-const { effectDigest } = (await importReleased("ff572b0c", [
-  "src/outbox/effect-id.ts",
-])) as typeof import("../../src/outbox/effect-id.ts");
+const { effectDigest } = (await importReleased("ff572b0c", ["src/outbox/effect-id.ts"])) as typeof effectIds;
 
 export const hasArrived = ({ calls }: Requested): boolean => calls.some(({ status }) => status === 200);
 
@@ -54,7 +53,7 @@ export class Receivers {
 
   /** Starts a producer's receiver, and resolves with its URL. */
   async listen(t: Scope, receiver: string): Promise<string> {
-    const server = createServer(async (request, response) => {
+    const respond = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
       const effect = this.effects[((await json(request)) as { serial: number }).serial]!;
       const release = request.headers["release"] as Release;
       const call: Call = { receiver, release, idempotencyKey: String(request.headers["idempotency-key"]) };
@@ -63,7 +62,8 @@ export class Receivers {
       const [status, retryAfter] = (await effect.reply?.()) ?? [200];
       call.status = status;
       response.writeHead(status, retryAfter === undefined ? {} : { "retry-after": `${retryAfter}` }).end();
-    });
+    };
+    const server = createServer((request, response) => void respond(request, response));
     await once(server.listen(0, "127.0.0.1"), "listening");
     onTestEnd(t, () => server.close().closeAllConnections());
     return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
