@@ -225,6 +225,7 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
     const shop = defineConsumer({
       name: "shop",
       schema,
+      outbox: { producer: "orders" },
       pool: () => new pg.Pool({ connectionString: url }),
       routes: { orders: { handler: () => undefined } },
       destinations: { email: { history: "30d", deliver: () => sent() } },

@@ -164,7 +164,7 @@ test("a history follows its consumer's producer, and an erasure finds an effect 
   await relay();
   await billing.ask({ id: "claimed" });
   await billing.relay();
-  assert.deepEqual((await kept()).sort(), ["own sent", "unclaimed cancelled"]);
+  assert.deepEqual((await kept()).sort(), ["own sent", "unclaimed cancelled ann"]);
   await admin.eraseMatching("billing", { text: "jane" }, ann, { atMost: 1 });
   assert.deepEqual(await kept(), ["own sent"]);
 });

@@ -32,7 +32,7 @@ const request = (place: TestOutbox, names: readonly string[]): Promise<unknown> 
 /** One scheduled call in a new instance. */
 async function send({ pool, schema }: TestOutbox, there: Destination): Promise<number | undefined> {
   const destinations = { there: { via: () => there } };
-  const sender = defineConsumer({ name: "sender", pool, schema, destinations, logger: keepLog().logger });
+  const sender = defineConsumer({ name: "orders", pool, schema, destinations, logger: keepLog().logger });
   return (await sender.runDue({ timeLimitMs: 60_000 }).finally(sender.close)).nextDueInMs;
 }
 

@@ -50,13 +50,18 @@ test("what handlers ask for by the hundred is one row in their transaction, and 
 
   const arrived: string[] = [];
   const texts: string[] = [];
-  const relay = await startRelay(t, place, {
-    there: async (each) => {
-      arrived.push(each.id);
-      if (each.key === "a") texts.push(each.text()!);
-      return sent();
+  const relay = await startRelay(
+    t,
+    place,
+    {
+      there: async (each) => {
+        arrived.push(each.id);
+        if (each.key === "a") texts.push(each.text()!);
+        return sent();
+      },
     },
-  });
+    { producer },
+  );
   await until(() => arrived.length >= 198);
   await relay.stop();
   assert.equal((await result())?.outcome, "sent");
@@ -187,7 +192,7 @@ test("a handler may write an id of the kind that follows from messages itself, a
     outcomes.flatMap(({ outcome }, i) => (outcome === "applied" ? [] : [`m${i} ${outcome}`])),
     ["m30 rejected"],
   );
-  const relay = await startRelay(t, place, { there: () => sent() });
+  const relay = await startRelay(t, place, { there: () => sent() }, { producer: "accounting" });
   await until(
     async () => (await place.pool.query("select from attempt where outcome = 'sent'")).rowCount === 39,
   );

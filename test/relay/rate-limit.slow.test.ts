@@ -297,9 +297,9 @@ test("with many schemas, the destination has one limit, and each schema its own 
   const { pool } = await tenantDatabase(t, ["a", "b"]);
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}`, schemas: "tenant_*" });
   for (const name of ["a", "b"]) {
-    const outbox = outboxOver({ store: store.storeOf(`tenant_${name}`), producer: name });
+    const outbox = outboxOver({ store: store.storeOf(`tenant_${name}`), producer: "orders" });
     const effects = ["whole", "each"].flatMap((destination) =>
-      many(10).map((one) => ({ ...one, destination })),
+      many(10).map((one) => ({ ...one, destination, type: name })),
     );
     await inTransaction(pool, (tx) => outbox.sendAll(tx, effects));
   }
@@ -319,7 +319,7 @@ test("with many schemas, the destination has one limit, and each schema its own 
       (seen) => seen === "tenants,destination",
     );
   assert.deepEqual(
-    [whole.calls.length, each.calls.map(({ producer }) => producer).sort()],
+    [whole.calls.length, each.calls.map(({ type }) => type).sort()],
     [3, ["a", "a", "b", "b"]],
   );
 });

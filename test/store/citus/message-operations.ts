@@ -214,13 +214,15 @@ export const messageOperations: Operations = {
       arrived.push(id);
       return sent();
     };
-    const relay = await startRelay(t, { store }, { mail: deliver, bulk: deliver });
+    const relays = [];
+    for (const producer of ["orders", "accounting"])
+      relays.push(await startRelay(t, { store }, { mail: deliver, bulk: deliver }, { producer }));
     const done = async (): Promise<readonly number[]> => [
       arrived.length,
       await admin.countWaiting({ destination: "mail", state: "behind" }),
     ];
     await until(done, ([count, behind]) => count === 3 && behind === 1);
-    await relay.stop();
+    for (const relay of relays) await relay.stop();
     return arrived.sort();
   },
   "send two effects with one id, and try their destination now": async ({ t, store, inTransaction }) => {
@@ -233,9 +235,16 @@ export const messageOperations: Operations = {
       shares[producer] = sharesId;
       return sent();
     };
-    const relay = await startRelay(t, { store }, { charges: { sendsIdAsKey: true, deliver } });
-    await until(() => tryDestinationNow(store, "charges", { by: "ann", why: "it is back" }));
-    await relay.start({ untilDrained: true });
+    for (const producer of ["orders", "subscriptions"]) {
+      const relay = await startRelay(
+        t,
+        { store },
+        { charges: { sendsIdAsKey: true, deliver } },
+        { producer },
+      );
+      await until(() => tryDestinationNow(store, "charges", { by: "ann", why: "it is back" }));
+      await relay.start({ untilDrained: true });
+    }
     return Object.values(shares).sort();
   },
   "send an effect that a dead relay had in hand": async ({ t, store, inTransaction }) => {
