@@ -37,15 +37,18 @@ const waitsSql = `
 select position::text from inbox.waiting
  where not starts_with(queue, '>') and state = any ($1::text::text[]) order by position`;
 
+/** `$1`: the producers to leave out. */
 const destinationsSql = `
-select substr(queue, 2) as name from inbox.waiting where starts_with(queue, '>') and state in ('ready', 'scheduled')
- union select substr(queue, 2) from inbox.effect_bundle
- order by name`;
+select substr(e.queue, 2) as name, e.producer
+  from (select queue, producer from inbox.waiting where starts_with(queue, '>') and state in ('ready', 'scheduled')
+        union select queue, (producers::text[])[1] from inbox.effect_bundle) e
+ where e.producer <> all ($1::text::text[]) order by name`;
 
 const hurrySql = `
 update inbox.waiting set due_at = statement_timestamp()
  where position = any (array(select position from inbox.waiting
-                              where due_at > statement_timestamp() and (queue = any ($1::text::text[]) or not starts_with(queue, '>'))
+                              where due_at > statement_timestamp()
+                                and (queue = any ($1::text::text[]) and producer <> all ($2::text::text[]) or not starts_with(queue, '>'))
                                 for update skip locked))
 returning position::text as "position", queue, attempts, last_failed_at::text as "failedAt",
           coalesce(last_error, last_code, 'It is delayed.') as why`;
@@ -79,21 +82,25 @@ export class Retries {
   }
 
   /** See `TestKit.drain`. */
-  async drain(relay: Relay | undefined): Promise<void> {
+  async drain(sender: Consumer | undefined): Promise<void> {
+    const relay = sender && (await this.#used.relayOf(sender));
     await this.#drainMessages();
     if (relay === undefined) return;
+    const others = textArray(this.#used.producersBeside(sender!));
     try {
       // After the messages, because it does not wait for effects that are requested after its start.
-      await this.#hurryUntil(relay.start({ untilDrained: true }), relay);
+      await this.#hurryUntil(relay.start({ untilDrained: true }), relay, others);
     } finally {
       await relay.stop();
     }
     // A destination may have delivered to the kit.
     await this.#drainMessages();
-    const waitedFor = await this.#inEach((store) => query<{ name: string }>(store, destinationsSql));
+    const waitedFor = await this.#inEach((store) =>
+      query<{ name: string; producer: string }>(store, destinationsSql, [others]),
+    );
     const unknown = waitedFor.map(({ name }) => name).filter((name) => !Object.hasOwn(relay.health(), name));
     if (unknown.length > 0) throw noDestination(unknown);
-    if (waitedFor.length > 0) throw new Error(laterEffects);
+    if (waitedFor.length > 0) throw laterEffects(waitedFor[0]!.producer);
   }
 
   async #drainMessages(): Promise<void> {
@@ -125,7 +132,7 @@ export class Retries {
     return (await Promise.all((await this.#used.stores()).map(read))).flat();
   }
 
-  async #hurryUntil(done: Promise<unknown>, relay?: Relay): Promise<void> {
+  async #hurryUntil(done: Promise<unknown>, relay?: Relay, others = "{}"): Promise<void> {
     // It may reject while the loop below waits for the database.
     done.catch(ignore);
     const failures = new Map<string, Set<string>>();
@@ -135,7 +142,7 @@ export class Retries {
     do {
       relay?.hurry();
       const destinations = Object.keys(relay?.health() ?? {});
-      const hurried = await this.#inEach((store) => this.#hurry(store, destinations));
+      const hurried = await this.#inEach((store) => this.#hurry(store, destinations, others));
       for (const { position, queue, attempts, failedAt, why } of hurried) {
         if (failedAt === null) continue;
         const times = failures.get(position) ?? new Set<string>();
@@ -167,10 +174,17 @@ export class Retries {
     }
   }
 
-  /** Makes all messages due now, and the effects of these destinations. */
-  async #hurry(store: StoreCore, destinations: readonly string[]): Promise<readonly Hurried[]> {
+  /** Makes all messages due now, and the effects of these destinations. `others`: an array of producers to leave out. */
+  async #hurry(
+    store: StoreCore,
+    destinations: readonly string[],
+    others: string,
+  ): Promise<readonly Hurried[]> {
     const hurried = await transaction(store, async (connection) => {
-      const rows = await connection.rows<Hurried>(hurrySql, [textArray(destinations.map(destinationQueue))]);
+      const rows = await connection.rows<Hurried>(hurrySql, [
+        textArray(destinations.map(destinationQueue)),
+        others,
+      ]);
       const positions = rows.map(({ position }) => position);
       if (positions.length > 0) await lookAgain(connection, positions);
       return rows;
@@ -182,8 +196,10 @@ export class Retries {
 
 const noWorker = "Stored messages wait, but no route takes them. Give their consumer to kit.use.";
 
-const laterEffects =
-  "Effects were requested while the relay ran, and are not sent yet. Call kit.drain again.";
+const laterEffects = (producer: string): Error =>
+  new Error(
+    `Effects of ${showValue(producer)} are not sent yet. If they were requested while the relay ran, call kit.drain again. If that is another producer, give its consumer to kit.use.`,
+  );
 
 const noDestination = (names: readonly string[]): Error =>
   new Error(

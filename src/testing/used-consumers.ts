@@ -66,6 +66,12 @@ export class UsedConsumers {
     return (await openPartsOf(given)).createRelay();
   }
 
+  /** The producers of the other consumers. Their effects wait for their own relays. */
+  producersBeside(given: Consumer): readonly string[] {
+    const producerOf = (one: Consumer): string => definitionOf(one).outbox?.producer ?? one.name;
+    return this.#used.map(({ consumer }) => producerOf(consumer)).filter((one) => one !== producerOf(given));
+  }
+
   async stores(): Promise<readonly StoreCore[]> {
     const all = [this.#store];
     for (const { consumer } of this.#used) all.push(...(await storesOf(consumer)));

@@ -229,7 +229,7 @@ test("a call returns during a pause, and nothing is due then", async (t) => {
 
 test("a call returns although a destination asks for a pause or cannot be opened, and serves the others", async (t) => {
   const db = await testInbox(t);
-  const outbox = testOutbox({ store: db.store, producer: "shop" });
+  const outbox = testOutbox({ store: db.store, producer: usualOptions.consumer });
   const client = await db.pool.connect();
   await client.query("begin");
   for (const destination of ["limited", "closed", "fine"])

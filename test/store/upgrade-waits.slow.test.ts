@@ -114,9 +114,11 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
     await page;
   });
 
-  test("from the previous release, the script waits only for the two tables that get a column", async (t) => {
+  test("from the previous release, the script waits only for the tables that get a column", async (t) => {
     const { begin, blocks, script, tool } = await outdated(t, thisRelease().previous.schemaVersion);
-    const tables = tablesAt(Infinity).filter((table) => !["migration", "waiting", "worker"].includes(table));
+    const tables = tablesAt(thisRelease().previous.schemaVersion).filter(
+      (table) => !["migration", "waiting", "worker", "declared_route"].includes(table),
+    );
     await begin(
       `select from ledger, seen, any_entry limit 0; lock table ${tables.join()} in row exclusive mode`,
     );

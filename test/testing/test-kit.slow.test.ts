@@ -59,12 +59,13 @@ function deliver(handler: MessageHandler, message: TestMessage, to = shop) {
   return kit.deliver(to.route("orders"), message);
 }
 
-/** A consumer whose only destination is `email`. */
-const relayTo = (email: OwnDestination["deliver"], more: Partial<OwnDestination> = {}) =>
+/** A consumer whose only destination is `email`. By default, it sends the effects of the shop. */
+const relayTo = (email: OwnDestination["deliver"], more: Partial<OwnDestination> = {}, producer = "shop") =>
   kit.use(
     defineConsumer({
       ...common,
       name: "mailer",
+      outbox: { producer },
       destinations: { email: { deliver: email, ...more } },
     }),
   );
@@ -317,6 +318,19 @@ test("drain rejects if a message that a destination has delivered leaves an effe
   let mails = 0;
   await kit.drain({ relay: await relayTo(() => (mails++, sent())) });
   assert.equal(mails, 1);
+});
+
+test("drain leaves the effects of the kit's other consumers to their own relays", async () => {
+  await deliver((_, { outbox }) => void outbox.send({ destination: "email", json: {}, delayMs: hourMs }), {
+    id: "1",
+    json: {},
+  });
+  const [before] = await kit.effects();
+  let mails = 0;
+  await kit.drain({ relay: await relayTo(() => (mails++, sent()), {}, "payroll") });
+  assert.deepEqual([mails, await kit.effects()], [0, [before]]);
+  await kit.drain({ relay: await relayTo(() => (mails++, sent())) });
+  assert.deepEqual([mails, await kit.effects()], [1, []]);
 });
 
 test("drain rejects for a bundle of effects whose destination the consumer lacks", async () => {
