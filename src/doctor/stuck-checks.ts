@@ -15,7 +15,6 @@ import { missingTypeProblem } from "./missing-type-problem.ts";
 import { stalledSources } from "./stalled-sources.ts";
 import { commandsFor, isOfOpenReplay, unfinishedReplays, waitsForReplay } from "./unfinished-replays.ts";
 import { strayProblem, unroutedProblem, withoutRoutesAdvice } from "./unrouted-problem.ts";
-import { unservedProblem } from "./unserved-problem.ts";
 
 export interface StuckFacts {
   readonly stuck: readonly Stuck[];
@@ -33,6 +32,16 @@ export interface StuckFacts {
 }
 
 const checkSchedule = "If a schedule calls runDue, check that it still does, and as often as everyMs says.";
+
+/** The advice for effects that no relay sends. */
+export const runRelayAdvice =
+  "Run that producer's relay: start its consumer, or use inbox relay with its module. Never change a producer for this, because receivers would take repeats for new effects.";
+
+/** `the producer "payroll"`. */
+export function producerList(rows: readonly Unserved[]): string {
+  const names = [...new Set(rows.map(({ producer }) => showValue(producer)))];
+  return `the ${names.length === 1 ? "producer" : "producers"} ${showList(names)}`;
+}
 
 /** The advice for a recipient that is down. */
 export const lifetimeAdvice =
@@ -105,34 +114,18 @@ export const stuckChecks = {
     );
   },
 
-  /** Effects wait, but no relay or scheduled call sends them. */
+  /** Effects wait, but no relay or scheduled call of their producer sends them. */
   "relay-stopped": ({ stuck, unserved = [] }) => {
-    const rows = stuck.filter(
-      ({ cause, consumer, producer }) =>
-        cause === "no-process" && consumer === undefined && producer === undefined,
-    );
-    const producers = unserved.flatMap((one) =>
-      rows.some(({ destination }) => destination === one.destination) ? showValue(one.producer) : [],
-    );
-    return ifAny(partsOf(rows), (list) => ({
-      problem: `No relay sends to ${list}.`,
+    const rows = stuck.filter(({ cause, consumer }) => cause === "no-process" && consumer === undefined);
+    const isStuck = (name: string): boolean => rows.some(({ destination }) => destination === name);
+    const named = unserved.filter(({ destination, isShared }) => isShared || isStuck(destination));
+    const others = named.flatMap(({ destination }) => (isStuck(destination) ? [] : showValue(destination)));
+    return ifAny([...partsOf(rows), ...new Set(others)], (list) => ({
+      problem: `No relay sends to ${list}${named.length > 0 ? ` for ${producerList(named)}` : ""}.`,
       why: "These effects were requested, and wait until a relay of their producer sends them.",
-      fix:
-        `Start the consumer that has requested them${producers.length > 0 ? ` (${showList([...new Set(producers)])})` : ""}, or its separate relay. ` +
-        `If it is running, add the destination to its destinations. ${checkSchedule}`,
+      fix: `${runRelayAdvice} If it is running, add the destination to its destinations. ${checkSchedule}`,
     }));
   },
-
-  /** Effects of a producer wait, and only the relays of other producers have their destination. Run that producer's relay. */
-  "producer-unserved": ({ stuck, unserved }) =>
-    unservedProblem(
-      unserved ??
-        stuck.flatMap(({ cause, destination, producer }) =>
-          cause === "no-process" && producer !== undefined
-            ? { destination: destination!, producer, isShared: true }
-            : [],
-        ),
-    ),
 
   /**
    * The relay is backing off from a destination, or it has failed and accepted nothing for a minute. With little traffic,

@@ -1,5 +1,5 @@
 import { alarmFrom, type Alarm } from "../doctor/alarm.ts";
-import { unservedProblem } from "../doctor/unserved-problem.ts";
+import { producerList, runRelayAdvice } from "../doctor/stuck-checks.ts";
 import { familyOf } from "../message/descent.ts";
 import { createLog } from "../observe/log.ts";
 import { CrashGuard } from "../queue/crash-guard.ts";
@@ -71,9 +71,11 @@ export function relayParts(
     // The former producer then shares the slots.
     if (options.renamed !== undefined) await recordFormerName(store, ...options.renamed);
     await openOwnSlots(store, queues);
-    const unserved = await listUnserved(store, queues);
-    const found = unservedProblem(unserved.filter(({ destination }) => names.includes(destination)));
-    if (found !== undefined) log.warn(`${found.problem} ${found.fix}`);
+    const unserved = (await listUnserved(store, queues)).filter((one) => names.includes(one.destination));
+    if (unserved.length > 0)
+      log.warn(
+        `Effects of ${producerList(unserved)} wait, and no relay of theirs is running. This one does not send them. ${runRelayAdvice}`,
+      );
   }
 
   return { context, workers, queues, open, alarm, stopTimeoutMs, report, health };

@@ -157,16 +157,6 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
   "consumer-stopped": async ({ store }) =>
     void (await new TestRoute({ store, consumer }).accept(message("1"))),
   "relay-stopped": requestEffect,
-  "producer-unserved": async (given) => {
-    await requestEffect(given);
-    await startRelay(
-      given.t,
-      given,
-      { email: () => Promise.reject(new Error("Not ours.")) },
-      { producer: "payroll" },
-    );
-    await until(async () => (await given.pool.query("select from worker where queue = '>email'")).rowCount);
-  },
   "destination-paused": async (given) => {
     await requestEffect(given);
     const counts = { sent: 0, failed: 1, inHand: 0, lastSentMs: undefined, lastError: "no answer" };

@@ -169,20 +169,24 @@ describe("producers that share a destination's name", { concurrency: 3 }, () => 
     await shop.hasAll(1);
     assert.match(
       shop.logged.join("\n"),
-      /No relay sends the effects of the producer "payroll" for "partner"\. Run that producer's relay/,
+      /Effects of the producer "payroll" wait, .* Run that producer's relay/,
     );
+    const problems = async () =>
+      (await doctor(store)).flatMap(({ code, problem }) => (/relay|overdue/.test(code) ? problem : []));
+    assert.deepEqual(await problems(), ['No relay sends to "partner" for the producer "payroll".']);
     await pool.query("update waiting set stored_at = now() - interval '1 hour'");
     const stuck = (await findStuck(store)).map(({ producer, cause }) => [producer, cause]);
     assert.deepEqual(stuck, [["payroll", "no-process"]]);
-    const codes = async () =>
-      (await doctor(store)).map(({ code }) => code).filter((code) => /producer|relay|overdue/.test(code));
-    assert.deepEqual(await codes(), ["producer-unserved"]);
+    assert.match(
+      (await problems()).join(),
+      /^No relay sends to "partner" \(3 effects, for \w+\) for the producer "payroll"\.$/,
+    );
 
     await payroll.start();
     await payroll.hasAll(3);
     assert.deepEqual([shop.got, payroll.got], [["shop 0"], of("payroll", range(3))]);
-    await until(codes, (found) => found.length === 0);
-    assert.doesNotMatch(payroll.logged.join("\n"), /No relay/);
+    await until(problems, (found) => found.length === 0);
+    assert.doesNotMatch(payroll.logged.join("\n"), /no relay/);
   });
 
   test("first requests wait neither for each other nor for a relay's start, and keep their order if they commit late", async (t) => {
@@ -203,6 +207,23 @@ describe("producers that share a destination's name", { concurrency: 3 }, () => 
     await payroll.request(["2"], { key: "17" });
     await payroll.hasAll(4);
     assert.deepEqual([shop.got, payroll.got], [[], of("payroll", ["other", ...range(3)])]);
+  });
+
+  test("an effect that cannot be moved yet holds up its own producer's later effects, and not those of the first producer", async (t) => {
+    const { side, pool } = await twoPartners(t);
+    const [shop, payroll] = [side("shop"), side("payroll")];
+    await shop.request(range(3), { key: "other" });
+    await payroll.request(["0"], { key: "17" });
+    await inTransaction(pool, async (tx) => {
+      await payroll.consumer.outbox.replace(tx, payroll.effect("0"));
+      for (const one of [shop, payroll]) await one.start();
+      await payroll.request(["1"], { key: "17" });
+      await shop.request(["3"], { key: "other" });
+      await shop.hasAll(4);
+      assert.deepEqual(payroll.got, []);
+    });
+    await payroll.hasAll(2);
+    assert.deepEqual([shop.got, payroll.got], [of("shop", range(4)), of("payroll", range(2))]);
   });
 
   test("a relay moves an effect that it finds in its slots without a note, and does not send it", async (t) => {

@@ -293,7 +293,7 @@ create table inbox.producer_slots (
   constraint producer_slots_pkey primary key (queue, producer)
 );
 
--- A row says that effects of the queue may be in the slots of another producer. Nothing is handed out until sort_effects deletes it.
+-- A row says that effects of the queue may be in the slots of another producer. Until sort_effects deletes it, takes serve only the first 64 slots.
 create table inbox.unsorted_queue (
   queue  text collate "C" not null,
   id     uuid not null,

@@ -1,6 +1,6 @@
--- Moves effects into the slots of their producers, and gives slots to this producer, if one is named. At read committed.
+-- Moves effects into the slots of their producers, as far as it can. Returns the first slot of this producer, if one is named. At read committed.
 create or replace function inbox.sort_effects(queue_name text, producer_name text)
-returns void
+returns smallint
 language plpgsql
 set jit = off
 set enable_seqscan = off
@@ -59,8 +59,6 @@ begin
     notes := case when cardinality(moved) = cardinality(one.positions) then notes end;
   end loop;
   delete from inbox.unsorted_queue u where u.queue = queue_name and u.id = any (notes);
-  if producer_name is not null then
-    perform inbox.add_producer(queue_name, producer_name);
-  end if;
+  return case when producer_name is not null then inbox.add_producer(queue_name, producer_name) end;
 end
 $$;

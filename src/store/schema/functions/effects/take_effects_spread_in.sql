@@ -42,9 +42,6 @@ begin
   begin
     exit at_once when passed is not null or cardinality(done_slots) > 0 or most_rows < 1;
     select * into low, high from inbox.own_slots(taker, only_slot);
-    if low is null then
-      return;
-    end if;
     for pass in 1..2 loop
       started := clock_timestamp();
       minute_ago := started - interval '1 minute';

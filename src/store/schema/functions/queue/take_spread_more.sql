@@ -185,8 +185,9 @@ begin
                               case when free.whole then 0 else held.ready_from end,
                               case when free.whole then '-infinity' else held.due_from end, sources, busy, kept, skip_to);
       if is_destination and cardinality(work.positions) > 0 then
-        -- After the search, so that it sees what was committed before these effects. A request that ran during the migration has left no note.
-        if exists (select from inbox.unsorted_queue u where u.queue = queue_name)
+        -- Earlier effects of these keys may still be in the first 64 slots. This follows the search, so that it sees their note.
+        -- A request that ran during the migration has left none.
+        if free.slot >= 64 and exists (select from inbox.unsorted_queue u where u.queue = queue_name)
            or exists (select from inbox.waiting w
                        where w.position = any (work.positions)
                          and (select p.first_slot from inbox.producer_slots p
