@@ -11,7 +11,7 @@ import type { AskedEffect, NewEffect } from "../store/effects/effect.ts";
 import { effectDigest, isDerivedEffectId } from "./effect-id.ts";
 import type { EffectInput, EffectTarget } from "./effect.ts";
 import { jsonText, type NotJsonError } from "./json-text.ts";
-import { nearMissOf } from "./near-miss.ts";
+import { nearMissIn } from "./near-miss.ts";
 
 /** A hundred years. */
 const longestMs = 3_155_760_000_000;
@@ -34,9 +34,6 @@ const fields: Record<keyof EffectInput, true> = {
 
 /** The effect itself may be given to `cancel`. */
 const targetFields = { ...fields, producer: true } as const;
-
-const misspeltInEffect = nearMissOf(fields);
-const misspeltInTarget = nearMissOf(targetFields);
 
 /** Checks an effect and returns it in its stored form. Throws `invalid-effect`. */
 export const checkEffect = (
@@ -63,7 +60,7 @@ export function readEffect(
   const headers = added === undefined ? (own ?? noHeaders) : { ...added, ...own };
   checkDestination(id, destination);
   const candidate = { tenant, producer, id, payload, key, type, time, headers };
-  const fault = misspeltInEffect(input) ?? (checkIdentity(candidate) ?? checkContent(candidate))?.text;
+  const fault = nearMissIn(input, fields) ?? (checkIdentity(candidate) ?? checkContent(candidate))?.text;
   if (fault !== undefined) throw invalid(id, fault.replace("The message has", "It has"));
   checkMs(id, "delayMs", delayMs);
   checkMs(id, "lifetimeMs", lifetimeMs);
@@ -99,8 +96,6 @@ export function newEffect(asked: AskedEffect): NewEffect {
 /** Checks the name of an effect to cancel. `own`: the default producer. Throws `invalid-effect` or `invalid-option`. */
 export function checkTarget(own: string | undefined, target: EffectTarget): EffectAddress {
   // With a misspelt tenant, it would be another effect.
-  const misspelt = misspeltInTarget(target);
-  if (misspelt !== undefined) throw invalid(target.id, misspelt, "cancelled");
   refuseUnknownNames("cancel: ", target, targetFields);
   const { destination, id, tenant = "", producer = own } = target;
   const fault = isName(destination, maxConsumerBytes)

@@ -2,28 +2,33 @@ import { property } from "../message/property.ts";
 import { nearestName } from "../util/options/unknown-names.ts";
 import { showValue } from "../util/show-value.ts";
 
-const otherUnit = /_?(?:in)?_?(?:millis|sec|min|hour|day)[a-z]*$/i;
+const otherUnit = /(?:in)?(?:millis|sec|min|hour|day)[a-z]*$/;
+const times: Readonly<Record<string, string>> = { delay: "delayMs", lifetime: "lifetimeMs" };
 const mostRemembered = 1_000;
+const meant = new Map<string, string>();
 
 /**
- * Makes a function that names a misspelt field of an object, if it has one. Programs spread rows into such objects, so an unknown field
- * counts only if it is nearly the name of a field that is absent: one letter in three may differ, and so may the unit of a time.
+ * Names a misspelt field of an effect, if it has one. Programs spread rows into effects, so an unknown field counts only if it is
+ * nearly the name of a field that is absent. The process warns once of each other unknown field.
  */
-export function nearMissOf(fields: object): (given: object) => string | undefined {
-  const meant = new Map<string, string>();
-  function fieldLike(name: string): string {
-    const { nearest, edits } = nearestName(name.replace(otherUnit, "Ms"), fields);
-    const field = edits <= nearest.length / 3 ? nearest : name;
-    if (meant.size < mostRemembered) meant.set(name, field);
-    return field;
+export function nearMissIn(given: object, fields: object): string | undefined {
+  for (const name in given) {
+    if (Object.hasOwn(fields, name) || property(given, name) === undefined) continue;
+    const field = meant.get(name) ?? fieldLike(name, fields);
+    if (field !== name && Reflect.get(given, field) === undefined)
+      return `There is no field ${showValue(name)}. Did you mean ${field}? If not, leave it out.`;
+    if (meant.has(name) || meant.size >= mostRemembered) continue;
+    meant.set(name, field);
+    const text = `There is no option send: ${showValue(name).slice(1, -1)}. It is ignored.`;
+    process.emitWarning(text, { code: "INBOX_OPTION" });
   }
-  return (given) => {
-    for (const name in given) {
-      if (Object.hasOwn(fields, name) || property(given, name) === undefined) continue;
-      const field = meant.get(name) ?? fieldLike(name);
-      if (field !== name && Reflect.get(given, field) === undefined)
-        return `There is no field ${showValue(name)}. Did you mean ${field}? If not, leave it out.`;
-    }
-    return undefined;
-  };
+  return undefined;
+}
+
+/** Returns the field that a name nearly is, or else the name. After the first letter, one in three may differ. A time may have any ending. */
+function fieldLike(name: string, fields: object): string {
+  const bare = name.toLowerCase().replaceAll(/(?<=.)[_-]/g, "");
+  const stem = Object.keys(times).find((time) => bare.startsWith(time)) ?? bare.replace(otherUnit, "ms");
+  const { nearest, edits } = nearestName(stem, { ...fields, ...times });
+  return nearest[0] === bare[0] && edits <= nearest.length / 3 ? (times[nearest] ?? nearest) : name;
 }

@@ -1,6 +1,6 @@
-import { ignore, invalidOption } from "../errors.ts";
+import { ignore } from "../errors.ts";
 import { aWholeNumber } from "../util/options/option-rules.ts";
-import { nearMissOf } from "../outbox/near-miss.ts";
+import { refuseUnknownNames } from "../util/options/unknown-names.ts";
 
 // The same for every copy of this package in a process, so that their answers are recognized.
 const mark: unique symbol = Symbol.for("transactional-inbox.destination-answer") as never;
@@ -79,15 +79,12 @@ const blamesEffect = Symbol.for("transactional-inbox.stated-fault");
 /** Whether the answer says itself that the effect is at fault, which is also the default. */
 export const statesOwnFault = (answer: Again): boolean => blamesEffect in answer;
 
-const misspeltIn = nearMissOf({ ambiguous: true, fault: true, pauseMs: true, afterMs: true, status: true });
-
 /**
  * Send the effect again later. By default the effect is at fault, and certainly did not arrive. To report an outage,
- * pass `{ fault: "destination", ambiguous: true }`.
+ * pass `{ fault: "destination", ambiguous: true }`. An unknown option throws, and that attempt then may have arrived.
  */
 export function again(error: unknown, how: Partial<Omit<Again, typeof mark | "error">> = {}): Again {
-  const misspelt = misspeltIn(how);
-  if (misspelt !== undefined) throw invalidOption(`again: ${misspelt}`);
+  refuseUnknownNames("again: ", how ?? {}, { ambiguous: 1, fault: 1, pauseMs: 1, afterMs: 1, status: 1 });
   return checkNumbers({
     [mark]: "again",
     error,

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { again, defineConsumer, sent, type Consumer } from "../../src/index.ts";
+import { again, createAdmin, defineConsumer, sent, type Consumer } from "../../src/index.ts";
 import { inboxDestination } from "../../src/relay.ts";
 import { testOutbox } from "../outbox/support.ts";
-import { effect } from "./support.ts";
+import { keepLog } from "../support/log.ts";
+import { effect, startRelay, until } from "./support.ts";
 
 const deliver = () => sent();
 
@@ -66,11 +67,18 @@ test("a near miss of an absent field is refused", async (t) => {
     lifetimeInDays: "lifetimeMs",
     tennant: "tenant",
     tenantId: "tenant",
+    tenant_id: "tenant",
+    "tenant-id": "tenant",
+    kye: "key",
+    tpye: "type",
+    dealy: "delayMs",
+    delayUntil: "delayMs",
+    lifetime_ends_at: "lifetimeMs",
     header: "headers",
     keys: "key",
     Type: "type",
   }))
-    for (const call of ["send", "replace", "cancel"] as const)
+    for (const call of ["send", "replace"] as const)
       await assert.rejects(
         commit<unknown>((tx) => outbox[call](tx, { ...effect("a"), [name]: 5 })),
         { code: "invalid-effect", message: new RegExp(`"${name}"\\. Did you mean ${field}\\?`) },
@@ -79,17 +87,41 @@ test("a near miss of an absent field is refused", async (t) => {
   assert.throws(() => again("timeout", { ambigous: true } as never), /Did you mean ambiguous\?/);
 });
 
-test("a row may be spread into an effect, and an answer may have other fields", async (t) => {
+test("a row may be spread into an effect, and the process warns once of each other field", async (t) => {
   const { outbox, commit, waiting } = await testOutbox(t);
-  const columns =
-    "name note data date to uid item status title tenant_id order_id created_at lifetime_value delay_reason";
-  const row = Object.fromEntries(columns.split(" ").map((name) => [name, 5]));
+  const warn = t.mock.method(process, "emitWarning", () => undefined);
+  const columns = [
+    ..."name note data date to uid _id item status title kind attempts relay readers order_id".split(" "),
+    ..."created_at expires_at scheduled_at time_minutes sendAt ttlMs".split(" "),
+  ];
+  const row = Object.fromEntries(columns.map((name) => [name, 5]));
   const effects = [
     { ...row, ...effect("row") },
-    { ...effect("both"), delay: 5, delayMs: 5_000 },
-    { ...effect("undefined"), delay: undefined },
+    { ...row, ...effect("both"), delay: 5, delayMs: 5_000, tenant_id: 5, tenant: "" },
+    { ...effect("undefined"), lifetime: undefined },
   ];
   await commit((tx) => outbox.sendAll(tx, effects));
   assert.deepEqual(await waiting(), ["row", "both", "undefined"]);
-  assert.equal(again("busy", { afterMs: 5, requestId: "r1" } as never).afterMs, 5);
+  assert.deepEqual(
+    warn.mock.calls.map((call) => call.arguments[0]),
+    [...columns, "delay", "tenant_id"].map((name) => `There is no option send: ${name}. It is ignored.`),
+  );
+});
+
+test("an unknown option of again is logged, and its effect is kept as one that may have arrived", async (t) => {
+  const place = await testOutbox(t);
+  await place.commit((tx) => place.outbox.send(tx, effect("a")));
+  const { logger, logged } = keepLog();
+  const there = {
+    retry: { maxAttempts: 1 },
+    deliver: async () => again("busy", { retryAfterMs: 5 } as never),
+  };
+  await startRelay(t, place, { there }, { logger });
+  assert.deepEqual(await until(place.attempts, (all) => all.length > 0), ["a: ambiguous"]);
+  const [entry] = await createAdmin({ store: place.store }).listQuarantine();
+  assert.match(entry!.error!, /no option again: retryAfterMs\. Did you mean afterMs\?/);
+  await until(
+    async () => JSON.stringify(logged),
+    (text) => text.includes("retryAfterMs"),
+  );
 });

@@ -43,17 +43,19 @@ export const nearestName = (
     .map((nearest) => ({ nearest, edits: editsBetween(name.slice(0, 64), nearest) }))
     .reduce((best, other) => (other.edits < best.edits ? other : best), { nearest: "", edits: Infinity });
 
-/** How many letters must be added, removed or changed to turn one word into the other, ignoring case. */
+/** How many letters must be added, removed, changed or swapped to turn one word into the other, ignoring case. */
 function editsBetween(a: string, b: string): number {
   const [from, to] = [a.toLowerCase(), b.toLowerCase()];
   let row = Array.from({ length: to.length + 1 }, (_, i) => i);
+  let above = row;
   for (let i = 1; i <= from.length; i++) {
     const next = [i];
     for (let j = 1; j <= to.length; j++) {
       const change = row[j - 1]! + (from[i - 1] === to[j - 1] ? 0 : 1);
-      next.push(Math.min(change, row[j]! + 1, next[j - 1]! + 1));
+      const swap = from[i - 1] === to[j - 2] && from[i - 2] === to[j - 1] ? above[j - 2]! + 1 : Infinity;
+      next.push(Math.min(change, swap, row[j]! + 1, next[j - 1]! + 1));
     }
-    row = next;
+    [above, row] = [row, next];
   }
   return row[to.length]!;
 }
