@@ -1,4 +1,5 @@
 import { ignore } from "../errors.ts";
+import { property } from "../message/property.ts";
 import { isError } from "../util/is-error.ts";
 import { isThenable } from "../util/is-thenable.ts";
 import { again, doubtful, freeingKey, isAnswer, isSent, unproven, type Answer } from "./answer.ts";
@@ -7,6 +8,7 @@ import { answerOfError } from "./failure.ts";
 /** A program may mean one of these as "it was done before", so the effect is not sent again. */
 const mayMeanDone: readonly number[] = [404, 409, 410];
 
+const describesError: readonly string[] = ["error", "errors", "message", "code", "statusCode", "extensions"];
 const onPurpose = "If that status means success, return sent() without the response.";
 
 const reportedFailure =
@@ -23,9 +25,10 @@ export async function confirmed(answer: Answer): Promise<Answer> {
     return answerOfError(error);
   }
   if (isAnswer(result)) return confirmed(result);
-  const failed = [result].flat().find((one) => failedStatusOf(one) !== undefined);
-  if (failed === undefined && [result].flat().some(reportsFailure))
-    return freeingKey(doubtful(reportedFailure));
+  const isFulfilled = (one: unknown): boolean => property(one, "status") === "fulfilled";
+  const parts = [result].flat().map((one) => (isFulfilled(one) ? property(one, "value") : one));
+  const failed = parts.find((one) => failedStatusOf(one) !== undefined);
+  if (failed === undefined && parts.some(reportsFailure)) return freeingKey(doubtful(reportedFailure));
   if (failed === undefined) return result === answer.result ? answer : { ...answer, result };
   if (failed instanceof Response) void failed.body?.cancel().catch(ignore);
   const status = failedStatusOf(failed)!;
@@ -34,20 +37,20 @@ export async function confirmed(answer: Answer): Promise<Answer> {
   return unproven(again(new Error(text), { status }));
 }
 
-/**
- * Whether a client has reported a failure without throwing: `{ data: null, error }` of Resend and Supabase, `{ data: null, errors }` of GraphQL,
- * `{ success: false, errors }` of Braintree, `{ error, response }` of openapi-fetch, or an entry of `Promise.allSettled`. An error beside data is a partial result.
- */
+/** Whether a client has reported a failure without throwing: its result says that it has failed, or has an error and no data. */
 function reportsFailure(value: unknown): boolean {
   if (typeof value !== "object" || value === null) return false;
-  const { data, error, errors, reason, ok, success, status, response } = value as Record<string, unknown>;
-  if (isError(value) || failedStatusOf(response) !== undefined) return true;
-  if (status === "rejected" && isError(reason)) return true;
-  if (!(error || (Array.isArray(errors) ? errors.length > 0 : errors))) return false;
-  return "data" in value
-    ? (data ?? null) === null
-    : ok === false || success === false || Object.keys(value).length === 1;
+  const { data, error, errors, reason, success, status, response } = value as Record<string, unknown>;
+  if (isError(value) || (status === "rejected" && isError(reason))) return true;
+  if (success === false || property(value, "ok") === false || failedStatusOf(response)) return true;
+  if (!error && !(isError(errors) || (errors && hasAny(errors)))) return false;
+  if ("data" in value) return !Array.isArray(data) && !hasAny(data);
+  return "jsonrpc" in value || Object.keys(value).every((name) => describesError.includes(name));
 }
+
+/** Whether a value is more than null, or than a list or an object with only nulls. */
+const hasAny = (value: unknown): boolean =>
+  Object.values(typeof value === "object" ? (value ?? {}) : [value]).some((part) => (part ?? null) !== null);
 
 /** The status of a failed response of `fetch`, of `node:http`, or of a client such as axios, got or undici. */
 function failedStatusOf(value: unknown): number | undefined {

@@ -82,6 +82,13 @@ const failures: Readonly<Record<string, unknown>> = {
   bare: { error: failure.error },
   caught: new Error(failure.error.message),
   settled: [{ status: "fulfilled" }, { status: "rejected", reason: new Error(failure.error.message) }],
+  mutation: { data: { createPayout: null }, errors: [failure.error] },
+  throttled: { errors: [failure.error], extensions: { cost: {} } },
+  "json-rpc": { jsonrpc: "2.0", id: 1, error: { code: -32_000 } },
+  telegram: { ok: false, error_code: 400, description: "chat not found" },
+  unsuccessful: { success: false, message: "declined" },
+  boom: { statusCode: 400, error: "Bad Request", message: "No." },
+  fulfilled: [{ status: "fulfilled", value: failure }],
   promised: Promise.resolve(failure),
 };
 const successes: Readonly<Record<string, unknown>> = {
@@ -90,6 +97,13 @@ const successes: Readonly<Record<string, unknown>> = {
   "no errors": { data: null, errors: [] },
   partial: { data: { id: "m1" }, error: failure.error },
   "partial graphql": { data: { order: 1, user: null }, errors: [failure.error] },
+  "no field errors": { errors: {} },
+  "json-rpc result": { jsonrpc: "2.0", id: 1, result: null, error: null },
+  "with id": { id: "m1", error: failure.error },
+  "some accepted": { accepted: ["a"], errors: [failure.error] },
+  "all fulfilled": [{ status: "fulfilled", value: { id: "m1" } }],
+  redirected: new Response(null, { status: 303 }),
+  no: false,
   bulk: { errors: true, items: [] },
   declined: { status: "rejected", reason: "insufficient_funds" },
 };
