@@ -1,11 +1,13 @@
 import { InboxError } from "../errors.ts";
 import { asRequestedBefore, refusingCancelled } from "../inbox/handlers/effect-relatives.ts";
 import type { Requester } from "../inbox/handlers/former-names.ts";
+import type { RunningHandler } from "../inbox/handlers/running-handler.ts";
 import { showValue } from "../util/show-value.ts";
 import { runningHandler } from "../orm/handler-task.ts";
 import type { Placed, PlaceEffects } from "../outbox/outbox-calls.ts";
 import type { StoreFacts } from "../store/connection.ts";
 import type { NamedEffect } from "../store/effects/effect-results.ts";
+import { knownEffectWatch } from "../store/effects/known-effects.ts";
 import { markAsDeclared } from "../store/effects/relatives.ts";
 import { declareSql } from "../store/history/destination-history.ts";
 import { inSchema } from "../store/in-schema.ts";
@@ -56,6 +58,8 @@ export function placeEffects(definition: ConsumerDefinition): PlaceEffects {
 
   return async (tx, all, caller) => {
     type Effect = (typeof all)[number];
+    const handler = runningHandler() as Partial<RunningHandler> | undefined;
+    await handler?.outbox?.precede(tx, all, caller === "outbox.cancel");
     const groups = new Map<InSchema, Effect[]>();
     for (const effect of all) {
       const own = await schemaOf(tx, effect);
@@ -72,8 +76,9 @@ export function placeEffects(definition: ConsumerDefinition): PlaceEffects {
       if (caller === "outbox.cancel") await beginHistory(tx, own.store, given[0]!.destination);
       const requested = given.map((effect) => ({ effect, item: undefined }));
       const known = await asRequestedBefore(own, { query }, requested);
-      // Outside a handler, the caller may be retrying, and learns from `fresh` that nothing was added.
-      const effects = runningHandler() ? known.map((effect) => refusingCancelled(name, effect)) : known;
+      // Outside a handler, the caller may be retrying, and learns from `fresh` that nothing was added. A correction may repeat its original.
+      const refuses = handler !== undefined && knownEffectWatch.getStore() === undefined;
+      const effects = refuses ? known.map((effect) => refusingCancelled(name, effect)) : known;
       placed.push({ store: own.store, given, effects });
     }
     return placed;

@@ -10,7 +10,7 @@ import { message, shop } from "./support.ts";
 const payout = { destination: "bank", id: "payout/17", json: { cents: 5_000 } } as const;
 const destinations = { bank: () => sent() };
 
-type Work = (context: Pick<HandlerContext, "tx" | "afterCommit">, message: Message) => unknown;
+type Work = (context: Pick<HandlerContext, "tx" | "afterCommit" | "outbox">, message: Message) => unknown;
 
 async function payouts(t: TestContext) {
   const { options, closing, pool, store, admin } = await shop(t);
@@ -40,6 +40,7 @@ async function payouts(t: TestContext) {
     messageFor,
     handle: (tenant: string, work: Work, route: "one" | "many" = "one") =>
       consumer.route(route).process(messageFor(tenant, work)).catch(resultOf),
+    waiting: async () => (await requestedEffects(store)).map(({ id, payload }) => `${id} ${String(payload)}`),
     tenants: async () => (await requestedEffects(store)).map(({ tenant }) => tenant),
   };
 }
@@ -123,4 +124,51 @@ test("a consumer's outbox refuses a cancelled id only in a handler", async (t) =
   assert.deepEqual([outcome, (error as { code?: string }).code], ["rejected", "effect-conflict"]);
   assert.equal((await inTransaction(pool, (tx) => outbox.send(tx, payout))).fresh, false);
   assert.deepEqual(await tenants(), []);
+});
+
+const text = (id: string, payload = "first") => ({ destination: "bank", id, key: "k", payload }) as const;
+
+test("calls of both outboxes take effect in their order", async (t) => {
+  const { outbox, handle, waiting } = await payouts(t);
+  await handle("", ({ outbox: own }) => own.send(text("waited")));
+  const answers: string[] = [];
+  const { outcome } = await handle("", async ({ tx, outbox: own }) => {
+    for (const id of ["waited", "cancelled"]) {
+      own.send(text(id));
+      answers.push(await outbox.cancel(tx, { destination: "bank", id }));
+    }
+    own.send(text("a"));
+    answers.push(await outbox.replace(tx, text("a", "second")));
+    own.send(text("b"));
+    await outbox.send(tx, text("c"));
+    own.send(text("d"));
+  });
+  assert.deepEqual([outcome, ...answers], ["applied", "cancelled", "cancelled", "replaced"]);
+  assert.deepEqual(await waiting(), ["a second", "b first", "c first", "d first"]);
+  const late = await handle("", async ({ tx, outbox: own }) => {
+    await outbox.cancel(tx, text("a"));
+    own.send(text("a"));
+  });
+  assert.equal((late.error as { code?: string }).code, "effect-conflict");
+});
+
+test("a call in another transaction does not wait for the handler's effects, nor commit them", async (t) => {
+  const { outbox, pool, handle, waiting } = await payouts(t);
+  const { outcome } = await handle("", async ({ outbox: own }) => {
+    for (const id of ["a", "b"]) own.send(text(id));
+    await inTransaction(pool, (tx) => outbox.send(tx, text("a")));
+    assert.deepEqual(await waiting(), ["a first"]);
+  });
+  assert.deepEqual([outcome, await waiting()], ["applied", ["a first", "b first"]]);
+});
+
+test("a copy of a message whose effect was cancelled is a duplicate", async (t) => {
+  const { consumer, outbox, pool, messageFor, waiting } = await payouts(t);
+  const issued = messageFor("", ({ outbox: own }) => own.send(text("a")));
+  await consumer.route("one").process(issued);
+  await inTransaction(pool, (tx) => outbox.cancel(tx, text("a")));
+  assert.deepEqual(
+    [(await consumer.route("one").process(issued)).outcome, await waiting()],
+    ["duplicate", []],
+  );
 });

@@ -65,3 +65,17 @@ for (const name of Object.keys(clients))
     const effects = await stored(postgres(scene.pool, { schema }));
     assert.deepEqual(effects.sort(), ["inside second", "outside second", "x second", "y second"]);
   });
+
+for (const name of Object.keys(clients))
+  test(`a consumer's outbox on joined ${name} finds what the handler has requested`, async (t) => {
+    const scene = await openScene(t, name, joined);
+    const options = { name: "shop", schema: scene.schema, destinations: { mail: () => sent() } };
+    const { outbox } = defineConsumer({ ...options, pool: fail });
+    const outcome = await scene.handle(async (_, context) => {
+      for (const id of ["a", "b"]) context.outbox.send(mail(id));
+      await outbox.cancel(scene.orm, mail("a"));
+      await transactionOf(scene.orm)((tx) => outbox.replace(tx, mail("b", "second")));
+    }, options);
+    assert.equal(outcome, "applied");
+    assert.deepEqual(await stored(postgres(scene.pool, { schema: scene.schema })), ["b second"]);
+  });

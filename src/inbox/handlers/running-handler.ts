@@ -3,6 +3,7 @@ import { outsideScope, tasks } from "../../orm/handler-scope.ts";
 import { currentTask, inTask, isUndone, Task, type HandlerRun } from "../../orm/handler-task.ts";
 import { withoutWatch } from "../../store/built-work.ts";
 import { isThenable } from "../../util/is-thenable.ts";
+import type { SealedOutbox } from "./handler-outbox.ts";
 import { isSkipped } from "./handler-writes.ts";
 import type { SealedTx } from "./sealed-tx.ts";
 import type { Surroundings } from "./surroundings.ts";
@@ -24,6 +25,7 @@ export class RunningHandler implements HandlerRun {
   readonly task: Task = new Task(this);
   readonly tx: SealedTx;
   tenant = "";
+  outbox: SealedOutbox | undefined;
   openTransactions = 0;
   /** How many calls of joined clients have come right after the handler had settled. */
   late = 0;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import test from "node:test";
 import { codeOf } from "../../../src/errors.ts";
-import type { HandlerContext, MessageHandler } from "../../../src/index.ts";
+import { defineConsumer, sent, type HandlerContext, type MessageHandler } from "../../../src/index.ts";
 import { testOutbox } from "../../support/outbox.ts";
 import { effects, messageOf, payments, testReplay } from "./support.ts";
 
@@ -99,4 +99,24 @@ test("a correction does not send an effect of its original again, but does send 
     ">audit accounting#fix",
     ">mail accounting",
   ]);
+});
+
+test("a correction may repeat an effect that was cancelled since, through either outbox", async (t) => {
+  const { inbox, lines, replay, column, pool, store } = await testReplay(t);
+  const destinations = { mail: () => sent() };
+  const shop = defineConsumer({ name: "accounting", pool, schema: store.schema, destinations });
+  const mail = (id: string) => ({ destination: "mail", id, json: {} }) as const;
+  await inbox.processBatch(payments(1).map(messageOf), async (_, { outbox }) => {
+    outbox.send(mail("reminder"));
+    await outbox.cancel(mail("reminder"));
+  });
+  const { counts } = await replay({
+    policy: { kind: "compensate", of: "accounting", migration: "fix", effects: "send" },
+    source: lines("log.ndjson", payments(1)),
+    async handler(_, { tx, outbox }) {
+      await shop.outbox.send(tx, mail("reminder"));
+      for (const id of ["reminder", "sorry"]) outbox.send(mail(id));
+    },
+  }).finished;
+  assert.deepEqual([counts.applied, await column("select message_id from waiting")], [1, ["sorry"]]);
 });
