@@ -6,6 +6,7 @@ import type { Handler } from "../inbox/handler.ts";
 import { storedName } from "../inbox/routing/source-names.ts";
 import { copiesWithin } from "../message/copy-name.ts";
 import { notesOf } from "../message/create-message.ts";
+import { refusingNotKept } from "../message/credential-headers.ts";
 import type { Format } from "../message/formats/format.ts";
 import { toFormat } from "../message/formats/formats.ts";
 import type { Message } from "../message/message.ts";
@@ -74,9 +75,8 @@ export function routeOf(
       commitsRefusal: choice === "idempotency-key",
       returnsResponse: (definition.keepResults ?? keepResults) !== true,
     };
-    const handler = throughView(
-      given,
-      isWebhook ? (message) => withSecretHeaders(view(message), secretNames()) : view,
+    const handler = throughView(given, (message) =>
+      refusingNotKept(isWebhook ? withSecretHeaders(view(message), secretNames()) : view(message)),
     );
     return typeof handler === "function"
       ? bindHandler(handler, binding)
@@ -89,6 +89,6 @@ export function routeOf(
     format,
     storesWebhooks: isWebhook,
     bind,
-    ignore: ignore && ((message) => ignore(view(message))),
+    ignore: ignore && ((message) => ignore(refusingNotKept(view(message)))),
   };
 }

@@ -4,7 +4,7 @@ import { behindDecoder } from "../message/formats/decoded.ts";
 import type { Format } from "../message/formats/format.ts";
 import { refuseOption } from "../util/options/refuse-option.ts";
 import { showValue } from "../util/show-value.ts";
-import { anyOf, anything, checkOptions, mustBe, type Rule } from "../util/options/option-rules.ts";
+import { aListOfTexts, anyOf, anything, checkOptions, type Rule } from "../util/options/option-rules.ts";
 
 /**
  * Where a route reports the messages that it puts into quarantine. A letter has the message's payload, type and tenant, but no key.
@@ -36,11 +36,7 @@ const someCodes: Rule = (codes, field) => {
   if (!Array.isArray(codes)) refuseOption(`${field} must be a list`, codes);
   for (const code of codes) anyOf(...allCodes)(code, `Each of ${field}`);
 };
-const someNames = mustBe(
-  "a list of names",
-  (list) => Array.isArray(list) && list.every((one) => typeof one === "string"),
-);
-const rules = { destination: anything, codes: someCodes, headers: someNames };
+const rules = { destination: anything, codes: someCodes, headers: aListOfTexts };
 
 /** Reads a route's option `deadLetters`. With `destinations`, it checks the name too. Throws `invalid-option`. */
 export function readDeadLetters(

@@ -7,11 +7,11 @@ import { ofSender, type ChosenSender, type SenderDefinition } from "../message/s
 import {
   aFlag,
   aFunction,
+  aListOfTexts,
   anything,
   aText,
   aWholeNumber,
   checkOptions,
-  mustBe,
   required,
   type OptionRules,
 } from "../util/options/option-rules.ts";
@@ -34,20 +34,15 @@ export type Sender<Needs extends string = never> = <Event = unknown>(
   // Without a type argument, TypeScript infers `never` from the route around the call.
 ) => SenderWebhook<[Event] extends [never] ? unknown : Event>;
 
-const someNames = mustBe(
-  "a list of names",
-  (names) => Array.isArray(names) && names.every((one) => typeof one === "string"),
-);
-
 const definitionRules: OptionRules<SenderDefinition> = {
   name: required(aText),
-  needs: someNames,
+  needs: aListOfTexts,
   format: required(aFunction),
   verify: required(aFunction),
   handshake: aFunction,
   sign: aFunction,
   faultOfSecret: aFunction,
-  signatureHeaders: someNames,
+  signatureHeaders: aListOfTexts,
   contentType: aText,
   deliveredStatus: aWholeNumber(200, 299),
   repeats: required(aFlag),

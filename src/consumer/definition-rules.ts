@@ -10,6 +10,7 @@ import { aSchema } from "../inbox/handlers/by-type.ts";
 import {
   aFlag,
   aFunction,
+  aListOfTexts,
   anyOf,
   anything,
   aText,
@@ -45,11 +46,6 @@ const unshown =
 const byName = unshown(
   "an object that has them by name",
   (parts: unknown) => typeof parts === "object" && parts !== null && !Array.isArray(parts),
-);
-
-const aListOfTexts: Rule = mustBe(
-  "a list of texts",
-  (list) => Array.isArray(list) && list.every((item) => typeof item === "string"),
 );
 
 const { transactions, ...ofEngine } = engineRules;
@@ -113,10 +109,7 @@ export const routeRules: OptionRules<AnyRoute> = {
       );
     refuseInvisible("tenant", tenant);
   },
-  formerNames: mustBe(
-    'a list of names, such as ["rabbitmq:payments"]',
-    (names) => Array.isArray(names) && names.every((name) => typeof name === "string"),
-  ),
+  formerNames: aListOfTexts,
   source: unshown("a function, such as (route) => rabbitmq({ ...route, client, queue })", isFunction),
   webhook: unshown(
     "an object. Call a sender with its options, as in stripe({ secret })",
@@ -125,6 +118,7 @@ export const routeRules: OptionRules<AnyRoute> = {
   format: anything,
   keyless: anyOf("parallel"),
   history: anything,
+  notSecret: aListOfTexts,
   deadLetters: anything,
   ...routeOverrideRules,
   ...namesOnly(sourceRules),

@@ -147,6 +147,8 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
    * `retention`. See docs/operations/history.md. Default: no history, because payloads may hold personal data.
    */
   readonly history?: string | undefined;
+  /** Headers to keep in the history although their names look secret, such as `["x-token-symbol"]`. A replay that reads another such header fails with `not-stored`. Default: none. */
+  readonly notSecret?: readonly string[] | undefined;
   /**
    * The destination that gets an effect for each message that this route gives up on, or `{ destination, codes, headers }`. The effect commits with the
    * entry in quarantine. See docs/advanced/dead-letters.md. Default: none.

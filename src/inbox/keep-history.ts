@@ -1,5 +1,6 @@
 import { secondIdHeader, secondIdOf } from "../message/id-scope.ts";
-import { withoutCredentials } from "../message/credential-headers.ts";
+import { credentialHeaders, looksSecret, notKept } from "../message/credential-headers.ts";
+import { requestHeader } from "../message/stored-webhook.ts";
 import { historyStatement, type HistoryOutcome } from "../store/history/keep.ts";
 import type { StoredMessage } from "../store/queue/stored-message.ts";
 import type { Statement } from "../store/statement.ts";
@@ -16,21 +17,22 @@ export function historyOf(
   if (route.historyMs === undefined || batch.length === 0) return undefined;
   // A stand-in only hands its messages to the schema that applies them.
   if (role !== "own" && outcome === "applied") return undefined;
-  const messages = batch.map(outcome === "ignored" ? keptIgnored : kept);
+  const messages = batch.map((item) => (outcome === "ignored" ? keptIgnored : kept)(item, route.notSecret));
   return historyStatement(store, { ...name, source: route.storesAs, outcome, messages });
 }
 
-function keptIgnored(item: Item): StoredMessage {
-  const [message, secondId] = [kept(item), secondIdOf(item.message)];
+function keptIgnored(item: Item, notSecret: readonly string[] | undefined): StoredMessage {
+  const [message, secondId] = [kept(item, notSecret), secondIdOf(item.message)];
   return secondId ? { ...message, headers: { ...message.headers, [secondIdHeader]: secondId } } : message;
 }
 
-function kept(item: Item): StoredMessage {
+function kept(item: Item, notSecret: readonly string[] | undefined): StoredMessage {
   const message = storedMessage(item);
-  return {
-    ...message,
-    digest: idDigestOf(item),
-    isForHandler: undefined,
-    headers: withoutCredentials(message.headers),
-  };
+  const headers = { ...message.headers };
+  // A receiver has dropped the credentials of a webhook already, and has left the headers that only look secret.
+  const isSecret = (name: string): boolean =>
+    !notSecret?.includes(name) &&
+    (requestHeader in headers ? credentialHeaders.includes(name) : looksSecret(name));
+  for (const name of Object.keys(headers)) if (isSecret(name.toLowerCase())) headers[name] = notKept;
+  return { ...message, digest: idDigestOf(item), isForHandler: undefined, headers };
 }

@@ -1,7 +1,7 @@
 import { InboxError } from "../errors.ts";
 import { showValue } from "../util/show-value.ts";
+import { shownAs } from "./create-message.ts";
 import type { Message } from "./message.ts";
-import { requestHeader } from "./stored-webhook.ts";
 
 /** Headers that hold credentials, in lower case. */
 export const credentialHeaders: readonly string[] = [
@@ -26,12 +26,15 @@ export const isSecretHeader = (name: string, redactHeaders: readonly string[] = 
   /signature|hmac/i.test(name) ||
   redactHeaders.some((one) => one.toLowerCase() === name.toLowerCase());
 
-/** Drops credentials. A receiver has done so for a webhook already, and has left the headers that only look secret. */
-export function withoutCredentials(headers: Message["headers"]): Message["headers"] {
-  const drops = (name: string): boolean =>
-    requestHeader in headers ? credentialHeaders.includes(name.toLowerCase()) : looksSecret(name);
-  if (!Object.keys(headers).some(drops)) return headers;
-  return Object.fromEntries(Object.entries(headers).filter(([name]) => !drops(name)));
+/** Returns a message from a history with headers that throw if its handler reads a missing value. */
+export function refusingNotKept<Data>(message: Message<Data>): Message<Data> {
+  if (!Object.values(message.headers).includes(notKept)) return message;
+  const get = (headers: Message["headers"], name: string): string | undefined => {
+    if (headers[name] !== notKept) return headers[name];
+    const text = `The history has not kept the header ${showValue(name)}. If only its name looks secret, give the route notSecret: [${showValue(name)}] for later messages.`;
+    throw new InboxError("not-stored", text);
+  };
+  return shownAs(message, { headers: new Proxy(message.headers, { get }) });
 }
 
 /** A regular expression for PostgreSQL that finds credentials and these headers in stored headers. Its first group ends before the value. */
@@ -40,7 +43,7 @@ export function storedSecretsPattern(redactHeaders: readonly string[] = []): str
   return String.raw`([{,] ?"([^"]*((${secretWords})[^"]*|${secretEndings})${listed})": ?)"([^"\\]|\\.)*"`;
 }
 
-/** What the history of a destination has in place of a credential. The function keep_effects writes it. */
+/** What a history has in place of a credential. The function keep_effects writes it too. */
 export const notKept = "(not kept)";
 
 /** Marks a destination whose options may supply a credential. It calls `lostCredential` itself. */

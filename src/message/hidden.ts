@@ -7,7 +7,7 @@ export interface Hidden {
   readonly redactHeaders?: readonly string[] | undefined;
 }
 
-/** The option of `postgres` by which a consumer gives its store a `Hidden`. */
+/** The option of `postgres` by which a consumer gives its store a `Hidden`. A destination finds that in its context. */
 export const ownHidden: unique symbol = Symbol.for("transactional-inbox.own-hidden") as never;
 
 /** Returns the `echoPattern` of the hidden fields, if there are any. */

@@ -44,7 +44,7 @@ function secretsOf(body: Quotable, { redact = [], redactHeaders }: Hidden): read
 }
 
 const spellingsOf = (text: string): readonly string[] => [
-  ...[text, text.toUpperCase(), text.toLowerCase()],
+  ...[text, text.toUpperCase(), text.toLowerCase(), text.replaceAll("/", "\\/")],
   ...[JSON.stringify(text).slice(1, -1), encodeURIComponent(text.toWellFormed())],
 ];
 

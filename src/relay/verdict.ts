@@ -1,3 +1,4 @@
+import { codeOf } from "../errors.ts";
 import { delayAfter } from "../util/back-off.ts";
 import { errorToStore } from "../message/error-text.ts";
 import type { Verdict } from "../store/effects/settle.ts";
@@ -45,12 +46,13 @@ export function verdictOf(
     };
   const failed = { lease, position, status, tookMs, error: errorToStore(answer.error) };
   const isUnclear = taken.mayHaveArrived === true || (!isRefused(answer) && answer.ambiguous);
+  const goesOn = "goesOn" in answer || codeOf(answer.error) === "not-stored";
   const quarantined = {
     ...failed,
     error: isUnclear ? `${earlierAttempt} ${failed.error}` : failed.error,
     action: "quarantine",
     counts: true,
-    holdsKey: settings.afterRefusal === "wait" && !("goesOn" in answer),
+    holdsKey: settings.afterRefusal === "wait" && !goesOn,
   } as const;
   if (isGone(answer))
     return {

@@ -3,6 +3,7 @@ import { schemes } from "../message/senders/older-names.ts";
 import {
   aFlag,
   aFunction,
+  aListOfTexts,
   anObjectWith,
   anyOf,
   anything,
@@ -23,11 +24,6 @@ const dayMs = 86_400_000;
 export const aTolerance: Rule = mustBe(
   "a number of milliseconds, 0 or more",
   (value) => Number.isFinite(value) && (value as number) >= 0,
-);
-
-const someNames: Rule = mustBe(
-  "a list of names of headers or query parameters",
-  (value) => Array.isArray(value) && value.every((name) => typeof name === "string"),
 );
 
 const schemeRules: OptionRules<SchemeOptions> = {
@@ -55,7 +51,7 @@ export const webhookRules: OptionRules<WebhookOptions> = {
   maxBodyBytes: aWholeNumber(1, 1_073_741_824),
   bodyTimeoutMs: aWholeNumber(1, dayMs),
   maxAnswerBytes: aWholeNumber(0, 67_108_864),
-  secretHeaders: someNames,
-  notSecret: someNames,
+  secretHeaders: aListOfTexts,
+  notSecret: aListOfTexts,
   as4: anObjectWith<As4Answers>({ domain: aText, sign: aFunction }),
 };

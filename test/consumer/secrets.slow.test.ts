@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer, type IncomingHttpHeaders } from "node:http";
+import { createServer, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,7 +20,7 @@ import {
   subscribe,
   type MessageHandler,
 } from "../../src/index.ts";
-import { httpDestination, inboxDestination } from "../../src/relay.ts";
+import { httpDestination, inboxDestination, webhookDestination } from "../../src/relay.ts";
 import { runHere } from "../cli/in-process.ts";
 import { ann, partner, payloadKeys, sendingShop } from "../history/sending.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -41,7 +41,7 @@ async function storedErrors({ pool }: Awaited<ReturnType<typeof shop>>): Promise
 }
 
 /** Writes the module of a consumer with these lines, and returns a function that runs commands with it. */
-function commandsWith(t: TestContext, url: string, options: string, exported = "") {
+function commandsWith(t: TestContext, url: string, options: string, exported = "", ofRoute = "") {
   const directory = mkdtempSync(join(tmpdir(), "inbox-secrets-"));
   onTestEnd(t, () => rmSync(directory, { recursive: true }));
   const path = join(directory, "shop.mjs");
@@ -51,10 +51,14 @@ function commandsWith(t: TestContext, url: string, options: string, exported = "
      import { defineConsumer, sql } from ${JSON.stringify(`${import.meta.dirname}/../../src/index.ts`)};
      ${exported}
      export default defineConsumer({ name: "shop", pool: (url) => new pg.Pool({ connectionString: url }), ${options}
-       routes: { orders: { handler: (message) => sql\`select \${message.json().iban}::bigint\` } } });`,
+       routes: { orders: { ${ofRoute} handler: (message) => sql\`select \${message.json().iban}::bigint\` } } });`,
   );
+  const fix = join(directory, "fix.mjs");
+  writeFileSync(fix, 'export { fix as default } from "./shop.mjs";');
   return async (line: string) => {
-    const ran = await runHere(line.replace("MODULE", path).split(" "), { env: { DATABASE_URL: url } });
+    const ran = await runHere(line.replace("MODULE", path).replace("FIX", fix).split(" "), {
+      env: { DATABASE_URL: url },
+    });
     return { code: ran.code, all: ran.stdout + ran.stderr };
   };
 }
@@ -274,7 +278,133 @@ test("the history of a route has no credential of a broker's message", async (t)
   const consumer = place.closing(defineConsumer({ ...place.options, routes }));
   const headers = { "x-auth-token": "HUSH", Cookie: "HUSH", "x-shop": "north" };
   await consumer.route("orders").process({ producer: "web", id: "a", headers, json: {} });
-  assert.deepEqual(await keptHeaders(place), [{ "x-shop": "north" }]);
+  assert.deepEqual(await keptHeaders(place), [
+    { "x-auth-token": "(not kept)", Cookie: "(not kept)", "x-shop": "north" },
+  ]);
+});
+
+for (const [reads, notSecret, seen] of [
+  ['message.headers["X-Token-Symbol"]', [], []],
+  ['{ ...message.headers }["X-Token-Symbol"]', [], []],
+  ['message.headers["X-Token-Symbol"]', ["x-TOKEN-symbol"], ["USDC"]],
+  ['message.headers["x-shop"] + (message.headers["x-other-token"] ?? "")', [], ["north"]],
+] as const)
+  test(`a correction that reads ${reads} with notSecret: [${notSecret.join()}] gets the value or fails`, async (t) => {
+    const place = await shop(t);
+    await place.pool.query("create table seen (value text)");
+    const routes = { orders: { history: "30d", notSecret, handler: books("") } };
+    const consumer = place.closing(defineConsumer({ ...place.options, routes }));
+    const headers = { "X-Token-Symbol": "USDC", "x-auth-token": "HUSH", "x-shop": "north" };
+    await consumer.route("orders").process({ producer: "web", id: "a", headers, json: {} });
+    const fix = `export const fix = (message) => sql\`insert into seen values (\${${reads}})\`;`;
+    const inbox = commandsWith(t, place.url, "", fix, 'history: "30d",');
+    const { code, all } = await inbox(
+      "replay run FIX --module MODULE --compensate fix --history --effects drop --allow-doubts --at-most 1 --why x",
+    );
+    const { rows } = await place.pool.query<{ value: string }>("select value from seen");
+    assert.deepEqual(
+      rows.map(({ value }) => value),
+      seen,
+      all,
+    );
+    assert.equal(code === 0, seen.length > 0, all);
+    if (seen.length === 0) assert.match(all + (await storedErrors(place)), /notSecret: \[\\?"X-Token-Symbol/);
+    assert.doesNotMatch(JSON.stringify(await keptHeaders(place)), /HUSH/);
+  });
+
+for (const way of ["deliver", "http"])
+  for (const renewForMs of [undefined, 3_600_000])
+    test(`a ${renewForMs ? "renewal" : "resend"} by ${way} that lacks a header holds up no key`, async (t) => {
+      const place = await sendingShop(t);
+      const { url, seen } = await guardedServer(t);
+      const { ask, relay } = place.open(
+        {},
+        way === "http" ? { deliver: undefined, via: () => httpDestination({ url }) } : {},
+      );
+      const effect = { key: "k", headers: { authorization: "Bearer good" } };
+      await ask({ ...effect, id: "old", ...(renewForMs && { lifetimeMs: 1 }) });
+      await place.pool.query("select pg_sleep(0.01)");
+      await relay();
+      assert.equal((await place.admin.resend(partner, ann, { atMost: 1, renewForMs })).queued, 1);
+      await ask({ ...effect, id: "live" });
+      await relay();
+      const ids = [...place.arrived.map(({ id }) => id), ...seen.map((one) => one["ce-id"])];
+      assert.deepEqual(ids, renewForMs ? ["live"] : ["old", "live"]);
+      assert.equal(await place.admin.countQuarantine(), 1);
+    });
+
+/** Sends one effect to `path` of a server that answers with `reply`. Resolves with all that is stored and logged of the response. */
+async function echoed(
+  t: TestContext,
+  { status, path, isWebhook = false }: { status: number; path: string; isWebhook?: boolean },
+  reply: (request: IncomingMessage) => string | undefined,
+) {
+  const place = await sendingShop(t, { redactHeaders: ["X-Pin"] });
+  const server = createServer((request, response) => {
+    const body = reply(request);
+    if (body === undefined) request.socket.end(`${request.url}\r\n\r\n`);
+    else response.writeHead(status).end(body);
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  onTestEnd(t, () => server.close().closeAllConnections());
+  const url = `http://ann:HUSH%20word@127.0.0.1:${(server.address() as AddressInfo).port}${path}`;
+  const options = { headers: { "x-pin": "HUSH", "x-api-key": "HUSH/key/1" }, retry: { maxAttempts: 1 } };
+  const endpoint = () => ({ url, secret: `whsec_${"A".repeat(44)}` });
+  const via = () =>
+    isWebhook
+      ? webhookDestination({ ...options, endpoint, allowPrivateAddresses: true })
+      : httpDestination({ ...options, url });
+  const { ask, consumer } = place.open({}, { deliver: undefined, via });
+  await ask({ id: "order-2030-17", headers: { "x-token-symbol": "USDC", "x-token-count": "12345678" } });
+  await consumer.start(quietly);
+  const { rows } = await until(
+    () => place.pool.query<{ result: string | null }>("select result from inbox.attempt"),
+    ({ rowCount }) => rowCount !== 0,
+  );
+  return {
+    result: rows[0]!.result,
+    all: JSON.stringify(rows) + (await storedErrors(place)) + place.logged.join(),
+  };
+}
+
+const withTokens = "/hooks/HUSHq7Lm2Xv9Rk4?api_key=HUSH-query&sig=HUSH9x8y7z%2B6&page=2";
+
+for (const isWebhook of [false, true])
+  for (const status of [200, 404, 500])
+    test(`a ${status} to ${isWebhook ? "a webhook" : "a request"} is stored without the secrets that it quotes`, async (t) => {
+      const { all } = await echoed(t, { status, path: withTokens, isWebhook }, ({ url, headers }) => {
+        const login = headers.authorization!.slice("Basic ".length);
+        const key = String(headers["x-api-key"]).replaceAll("/", "\\/");
+        return `Cannot POST ${url} with ${String(headers["x-pin"])}, ${key}, ${login} and ${atob(login)}`;
+      });
+      assert.match(
+        all,
+        status === 200 ? /Cannot POST \*/ : /POST \/hooks\/\*{3}\?api_key=\*{3}&sig=\*{3}&page=2 /,
+      );
+      assert.doesNotMatch(all, /HUSH|YW5u/);
+    });
+
+test("the error of a broken connection has no secret of the URL", async (t) => {
+  const { all } = await echoed(t, { status: 0, path: withTokens }, () => undefined);
+  assert.match(all, /Parse Error/);
+  assert.doesNotMatch(all, /HUSH/);
+});
+
+test("an error keeps a path of words, versions, dates and the effect's id", async (t) => {
+  const path = "/v1/orders/2030-01-02/order-2030-17/createPaymentIntent?expand=line_items";
+  const { all } = await echoed(t, { status: 404, path }, ({ url }) => `Cannot POST ${url}`);
+  assert.ok(all.includes(`Cannot POST ${path}`), all);
+});
+
+test("a result keeps an id of the URL, a link below it, and values whose headers only look secret", async (t) => {
+  const path = "/accounts/acct_1Hx9Zk2Lm4/charges";
+  const body = JSON.stringify({
+    account: "acct_1Hx9Zk2Lm4",
+    self: `${path}/7`,
+    symbol: "USDC",
+    count: 12345678,
+  });
+  assert.equal((await echoed(t, { status: 201, path }, () => body)).result, body);
 });
 
 /** A shop that sends to the consumer `ledger` of another database. */

@@ -72,7 +72,7 @@ test("the history has what was applied or ignored, and no duplicate, failure or 
     "array[source, tenant, message_key, message_type, message_time, handler_version, headers, convert_from(payload, 'utf8')]";
   assert.deepEqual((await rowsOf(pool, columns))[0], [
     ...["orders", "north", "k", "paid", time.toISOString(), "3"],
-    ...['{"trace":"t1"}', '{"cents": 5}'],
+    ...['{"Authorization":"(not kept)","trace":"t1"}', '{"cents": 5}'],
   ]);
 });
 

@@ -1,6 +1,6 @@
 import { InboxError, invalidOption } from "../../errors.ts";
 import { addsHeaders, lostCredential } from "../../message/credential-headers.ts";
-import { errorHider } from "../../message/hide-in-errors.ts";
+import { ownHidden, type Hidden } from "../../message/hidden.ts";
 import { again, isAnswer, isRefused, refused, type Answer } from "../../relay/answer.ts";
 import { defaultTimeoutMs } from "../../relay/destination-settings.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
@@ -18,6 +18,7 @@ import {
   type HttpClientOptions,
   type OutgoingRequest,
 } from "./send-request.ts";
+import { withoutEcho } from "./without-echo.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationRules } from "../../relay/destination-rules.ts";
 import {
@@ -100,7 +101,7 @@ export interface HttpDestinationOptions extends DeliveryOptions {
    * Interprets a response. If it returns `undefined`, the built-in rules apply. To accept a 404 or 410, return `sent()`.
    *
    * @remarks
-   * Without it, a 2xx counts as sent even if its body is still open at the timeout.
+   * Without it, a 2xx counts as sent even if its body is still open at the timeout. Secrets of the request are masked in `body`.
    */
   readonly judge?: ((answer: HttpAnswer, effect: Effect) => Answer | undefined) | undefined;
 }
@@ -112,7 +113,7 @@ interface Target {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
-type Call = Pick<OutgoingRequest, "signal" | "bodyUntil">;
+type Call = Pick<OutgoingRequest, "signal" | "bodyUntil" | "redactHeaders">;
 
 /** What a preset does in its own way. It follows no redirect. */
 export interface Preset {
@@ -212,11 +213,9 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
     if (lost !== undefined) throw lost;
     for (let redirects = 0; ; redirects++) {
       const answer = await client.send(request);
-      if (answer.status < 300) return answer;
       const next =
         redirects < maxRedirects && preset === undefined ? redirectOf(answer, request.url) : undefined;
-      // A server may quote the credentials that it refuses.
-      if (next === undefined) return errorHider([request], {}, ["body"])(answer);
+      if (next === undefined) return withoutEcho(answer, request, [effect.id, effect.key ?? ""]);
       if (next.origin !== request.url.origin) return { ...answer, body: otherOrigin };
       request = { ...request, url: next };
     }
@@ -248,13 +247,13 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
     concurrency: connections,
     timeoutMs,
     recipientOf: options.recipientOf ?? (typeof url === "function" ? recipientByUrl(url) : undefined),
-    async deliver(effect, { signal }) {
+    async deliver(effect, { signal, [ownHidden]: hidden }: { signal: AbortSignal; [ownHidden]?: Hidden }) {
       // Just before the relay's timeout. A judge needs the whole body.
       const bodyUntil = judge ? Infinity : performance.now() + Math.max(0.9 * callMs, callMs - 100);
       const target = fixedTarget ?? (await lookUp(() => targetOf(effect), lookupMs, lookupName));
       return isAnswer(target)
         ? target
-        : sendFitting(effect, (fitted) => attempt(fitted, target, { signal, bodyUntil }));
+        : sendFitting(effect, (fitted) => attempt(fitted, target, { signal, bodyUntil, ...hidden }));
     },
     close: async () => client.close(),
   };

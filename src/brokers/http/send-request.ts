@@ -15,6 +15,7 @@ export interface OutgoingRequest {
   readonly bodyUntil: number;
   /** Whether to refuse private addresses. */
   readonly publicOnly: boolean;
+  readonly redactHeaders?: readonly string[] | undefined;
 }
 
 export interface HttpAnswer {

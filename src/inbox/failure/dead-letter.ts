@@ -1,5 +1,5 @@
 import { checkContent, checkIdentity, storableKey } from "../../message/check-message.ts";
-import { looksSecret } from "../../message/credential-headers.ts";
+import { isSecretHeader } from "../../message/credential-headers.ts";
 import { readJson } from "../../message/json-document.ts";
 import { hasPartitionKey } from "../../message/keyless.ts";
 import { needsDecisionHeader } from "../../message/needs-decision.ts";
@@ -38,12 +38,11 @@ export function withLetter(context: LaneContext, entry: QuarantineInsert): Quara
 /** Returns the headers that a letter takes from its message. A secret one travels only if the route lists it. */
 function carriedHeaders({ store, settings }: LaneContext, entry: QuarantineInsert): Map<string, string> {
   const { headers: listed, decodes } = settings.route.deadLetters!;
-  const hidden = store.hidden?.redactHeaders?.map((name) => name.toLowerCase()) ?? [];
   const carried = new Map<string, string>();
   let stated = "";
   for (const [name, value] of Object.entries(entry.headers)) {
     const lower = name.toLowerCase();
-    if (!listed.includes(lower) && (looksSecret(name) || hidden.includes(lower))) continue;
+    if (!listed.includes(lower) && isSecretHeader(name, store.hidden?.redactHeaders)) continue;
     if (lower === "content-type" || (name === "amqp-content-type" && stated === "")) stated = value;
     else if (/^amqp-(?:correlation-id|reply-to)$/.test(name)) carried.set(`dead-letter-${name}`, value);
     else if (listed.includes(lower) || traceHeaders.some((kind) => kind.test(name))) carried.set(name, value);

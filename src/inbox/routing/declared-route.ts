@@ -32,6 +32,7 @@ export interface DeclaredRoute {
   readonly ignore?: ((message: Message) => unknown) | undefined;
   /** How long it keeps its history, in milliseconds. `undefined`: it keeps none. */
   readonly historyMs?: number | undefined;
+  readonly notSecret?: readonly string[] | undefined;
   /** Where it reports new entries in quarantine, and for which codes. */
   readonly deadLetters?: RouteLetters | undefined;
   /** Its handler before anything wraps it. A `byType` tells which types it ignores. */

@@ -111,13 +111,13 @@ const operation = (name: "process" | "send", system = "transactional-inbox"): Re
 
 function traceOf(headers: Headers): Context {
   // NATS and Kafka keep the case of names, and Go's clients write `Traceparent`.
-  const lower = new Map(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
+  const lower = new Map(Object.keys(headers).map((name) => [name.toLowerCase(), name]));
   const places = lower.has("x-goog-pubsub-message-id") ? pushPrefixes : prefixes;
   return propagation.extract<Headers>(ROOT_CONTEXT, headers, {
     keys: Object.keys,
     get(_, name) {
-      const names = places.map((prefix) => prefix + name.toLowerCase());
-      return lower.get(names.find((one) => lower.has(one)) ?? name);
+      const names = places.map((prefix) => lower.get(prefix + name.toLowerCase()));
+      return headers[names.find((one) => one !== undefined) ?? lower.get(name) ?? name];
     },
   });
 }

@@ -55,6 +55,11 @@ export const aFunction: Rule = mustBe("a function", (value) => typeof value === 
 
 export const aText: Rule = mustBe("a text", (value) => typeof value === "string");
 
+export const aListOfTexts: Rule = mustBe(
+  "a list of texts",
+  (list) => Array.isArray(list) && list.every((item) => typeof item === "string"),
+);
+
 export const aWholeNumber = (least: number, most: number): Rule =>
   mustBe(
     `a whole number from ${least} to ${most}`,

@@ -127,6 +127,7 @@ export const features = {
     },
     redact: {
       consumer: { redact: ["/letter"], redactHeaders: ["tenant"] },
+      route: { notSecret: ["x-token-symbol"] },
       since: "0.13.0",
       ownCases: ["history,broken-release"],
     },
