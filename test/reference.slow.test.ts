@@ -102,7 +102,7 @@ test("each inherited option links to a section that describes it", () => {
   );
   assert.deepEqual(missing, []);
   assert.match(
-    fieldsIn("consumer", "ConsumerDefinition"),
+    fieldsIn("consumer", "ConsumerModuleOptions"),
     /^It has these fields of \[RedactionOptions\].*`redact`/m,
   );
 });

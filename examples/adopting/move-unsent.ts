@@ -21,6 +21,7 @@ export async function moveUnsent(tx: HandlerTx, outbox: Events, key?: string) {
     rows.map(({ id, key, type, payload }) => ({
       destination: "events",
       id: `old/${id}`,
+      tenant: "",
       key: key ?? undefined,
       type,
       json: payload,

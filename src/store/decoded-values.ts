@@ -82,7 +82,7 @@ export const soughtProducer = (
 /** As `hasValue`, for a `soughtProducer`. The pattern is that of `familyOf`. */
 export const hasProducer = (column: string, parameter: string, queue: string): string =>
   `(${hasValue(column, parameter, queue)}
-    or ${parameter}::text::jsonb -> 'families' @> to_jsonb(regexp_replace(${column}, '(?<=.)(@[1-9][0-9]{0,9})?(#[^#]+)?$', '')))`;
+    or jsonb_exists(${parameter}::text::jsonb -> 'families', regexp_replace(${column}, '(?<=.)(@[1-9][0-9]{0,9})?(#[^#]+)?$', '')))`;
 
 type Named = { readonly [Name in "consumer" | "destination" | "messageId" | "key"]?: string | undefined };
 

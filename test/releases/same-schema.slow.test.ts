@@ -38,7 +38,8 @@ for (const { commit } of releases)
     await previous.migrate(stepByStep.pool);
     // These columns have come since, and must be empty in old rows.
     await stepByStep.pool.query(
-      "alter table waiting add refused_with smallint; alter table worker add process text",
+      "alter table waiting add refused_with smallint; alter table worker add process text; " +
+        "alter table declared_route add secret_headers text, add scrubbed_headers text, add encrypts boolean",
     );
     for (const [way, upgrade] of Object.entries(ways)) {
       const database = await restored();
@@ -145,7 +146,7 @@ for (const [way, upgrade] of Object.entries(ways)) {
 
 /** Their names stay for one release, without their arguments. */
 const unused =
-  "accept call_earlier cancel first_kept first_waiting look look_for store_behind take take_effects take_from".split(
+  "accept call_earlier cancel first_kept first_waiting look look_for store_behind take take_effects take_effects_spread take_from take_spread withdraw".split(
     " ",
   );
 

@@ -10,6 +10,7 @@ export const smallTables: readonly string[] = [
   "log",
   "log_owner",
   "migration",
+  "producer_slots",
   "replay",
   "replay_memory",
   "retention",

@@ -11,7 +11,7 @@ select d.consumer, d.source, d.secret_headers as pattern,
 /** By a scan of some pages. It writes only rows that have a credential. */
 const scrubSql = String.raw`
 update inbox.inbox_history h set headers = regexp_replace(h.headers, $3::text, '\1"${notKept}"', 'gi')
- where h.ctid >= $4::text::tid and h.ctid < $5::text::tid and h.consumer || '' = $1::text and h.source = $2::text
+ where h.ctid >= $4::text::tid and h.ctid < $5::text::tid and h.consumer || '' = $1::text and h.source || '' = $2::text
    and h.headers <> regexp_replace(h.headers, $3::text, '\1"${notKept}"', 'gi')`;
 
 /** By primary key. */

@@ -1,5 +1,5 @@
 import { nullableNumberArray, numberArray, textArray } from "../array.ts";
-import { query, queryCommitted, type Connection, type StoreCore } from "../connection.ts";
+import { onlyValue, query, queryCommitted, type Connection, type StoreCore } from "../connection.ts";
 import { ownSlots } from "../effects/producers.ts";
 import { destinationPausedSql } from "./pauses.ts";
 import { destinationQueue } from "./queue-name.ts";
@@ -48,7 +48,7 @@ export const readBreakers = (
 /** By `breaker_pkey`, in one order for all. */
 const saveSql = `
 insert into inbox.breaker as b (queue, name, version, saved_at, paused_until, state)
-select ${queueSql}, r.name, r.version, statement_timestamp(), statement_timestamp() + r.paused_ms * interval '1 millisecond', r.state::jsonb
+select $1::text, r.name, r.version, statement_timestamp(), statement_timestamp() + r.paused_ms * interval '1 millisecond', r.state::jsonb
   from unnest($2::text::text[], $3::text::int[], $4::text::float8[], $5::text::text[]) as r (name, version, paused_ms, state)
  order by r.name
 on conflict (queue, name) do update
@@ -63,7 +63,7 @@ export async function saveBreakers(
   rows: readonly StoredBreaker[],
 ): Promise<readonly string[]> {
   const saved = await queryCommitted<{ readonly name: string }>(store, saveSql, [
-    queue,
+    queue.startsWith(">") ? await onlyValue(query(store, `select ${queueSql}`, [queue])) : queue,
     textArray(rows.map(({ name }) => name)),
     numberArray(rows.map(({ version }) => version)),
     nullableNumberArray(rows.map(({ pausedForMs }) => pausedForMs)),

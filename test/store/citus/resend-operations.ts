@@ -1,4 +1,8 @@
 import { defineConsumer, refused, sent } from "../../../src/index.ts";
+import { storedSecretsPattern } from "../../../src/message/credential-headers.ts";
+import { transaction } from "../../../src/store/connection.ts";
+import { scrubHistory } from "../../../src/store/history/scrub-history.ts";
+import { encrypts } from "../../../src/store/queue/route-names.ts";
 import { lastStatuses, lastTried } from "../../../src/store/effects/effect-results.ts";
 import { knownEffects } from "../../../src/store/effects/known-effects.ts";
 import { recallPutOff } from "../../../src/store/queue/list-waiting.ts";
@@ -14,6 +18,16 @@ const partner = { destination: "partner" };
 export const resendOperations: Operations = {
   "find effects that were requested before": ({ pool, schema }) =>
     knownEffects(pool, schema, [{ digest: "0".repeat(32) }]),
+  "scrub a destination's history, and ask whether a consumer encrypts": async ({ store, pool }) => {
+    await pool.query(
+      `insert into declared_route (consumer, source, route, secret_headers) values ('>scrubbed', 'sender', 'scrubbed', $1)
+       on conflict (consumer, source) do update set scrubbed_headers = null`,
+      [storedSecretsPattern()],
+    );
+    for (const job of await scrubHistory(store))
+      await transaction(store, (connection) => job.delete(connection, { from: 0, to: 1 }));
+    return [await encrypts(store, "sender")];
+  },
   "note a first timeout": ({ store }) =>
     sinceFirstTimeout(store, "slow", { digest: "1".repeat(32), producer: "shop" }).then((ms) => ms >= 0),
   "find recipients that are down": async ({ store, pool }) => {
@@ -103,6 +117,9 @@ export const resendOperations: Operations = {
     const order = { tenant: "", producer: "web", id: "order" };
     await consumer.route("orders").process({ ...order, json: {} });
     await admin.cancel({ ...partner, producer: "sender", id: "cancelled" }, ann);
+    await consumer.runDue({ timeLimitMs: 120_000 });
+    const [entry] = await admin.listQuarantine(partner);
+    await admin.repair(entry!.id, { payload: "1" }, ann);
     await consumer.runDue({ timeLimitMs: 120_000 });
     await admin.decideMany("discard", partner, { ...ann, expected: 1 });
     const [digest] = await column("select digest_of('>partner', '', 'sender', 'forgotten')");

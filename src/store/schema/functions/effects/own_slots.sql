@@ -4,6 +4,8 @@ create or replace function inbox.own_slots(taker text, only_slot smallint, out l
 returns record
 language plpgsql
 set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
 as $$
 declare
   queue_name constant text := split_part(taker, chr(1), 1);

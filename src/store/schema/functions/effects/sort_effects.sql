@@ -52,7 +52,7 @@ begin
     perform inbox.deadlines(moved[1:1], array(select unnest(moved) intersect select unnest(lost)));
     update inbox.parked_key k set due_at = now_at where k.queue = queue_name and k.due_at > now_at;
     -- Failures of these effects may have caused the pauses of the first slots.
-    insert into inbox.breaker select queue_name || chr(1) || first, b.name, b.version, b.saved_at, b.paused_until, b.state from inbox.breaker b
+    insert into inbox.breaker select queue_name || chr(1) || first::text, b.name, b.version, b.saved_at, b.paused_until, b.state from inbox.breaker b
      where b.queue = queue_name and exists (select from inbox.waiting w where w.position = any (moved) and w.last_failed_at is not null)
     on conflict do nothing;
     perform inbox.park_keys(moved), inbox.look_again(moved);
