@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { ignore } from "../errors.ts";
 import { delayAfter, type Delays } from "../util/back-off.ts";
 import { showValue } from "../util/show-value.ts";
 import type { Unread } from "../queue/breaker-memory.ts";
@@ -7,6 +8,7 @@ import type { Take } from "../queue/next-step.ts";
 import { SlotLeases } from "../queue/slot-leases.ts";
 import { foundNothing, TakeLoop, type Found, type Room } from "../queue/take-loop.ts";
 import type { NewEffect } from "../store/effects/effect.ts";
+import { callBackEffects } from "../store/queue/limited-retries.ts";
 import { recallPutOff, retryNow } from "../store/queue/list-waiting.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { Wake } from "../util/wake.ts";
@@ -255,6 +257,8 @@ export class DestinationWorker {
     clearTimeout(abort);
     this.#slots.stop();
     await Promise.all([this.#settler.flushed(graceMs), this.#memory.close()]);
+    const left = this.#recipients.leftBehind();
+    if (left.length > 0) await within(callBackEffects(this.#context.store, left).catch(ignore), 1_000);
     await this.#settings.destination.close?.().catch(() => undefined);
   }
 

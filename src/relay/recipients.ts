@@ -15,6 +15,7 @@ const longestName = 300;
 const aheadMs = 200;
 /** More effects than this are not called back, and return at their time. */
 const mostPutOff = 100_000;
+const mostAtStop = 1_000;
 
 /** A recipient's name may be a URL with a secret, so the database gets only a hash. */
 const rowNameOf = (name: string): string => createHash("sha256").update(name).digest("hex").slice(0, 32);
@@ -254,6 +255,11 @@ export class Recipients {
       if (!one.hasBacklog && one.putOff.size === 0) this.#behind.delete(one);
     }
     return refill;
+  }
+
+  /** The first positions that still wait only for a call of their recipient. The next relay does not know them. */
+  leftBehind(): readonly string[] {
+    return [...this.#behind].flatMap((one) => (one.isPaused ? [] : [...one.putOff])).slice(0, mostAtStop);
   }
 
   /** How many are paused. */

@@ -260,3 +260,20 @@ test("each customer that fails is logged at once, and so is its recovery", async
   away = false;
   await until(() => isLogged("", "answers again."));
 });
+
+test("effects that have only waited for a busy recipient are due after the relay's stop", async (t) => {
+  const place = await testOutbox(t);
+  const { opened, open } = gate();
+  const effects = Array.from({ length: 40 }, (_, n) => effect(`${n}`));
+  await place.commit((client) => place.outbox.sendAll(client, effects));
+  const relay = await startRelay(t, place, {
+    there: { recipientOf: () => "acme", deliver: async () => (await opened, sent()) },
+  });
+  const putOff = async () =>
+    (await place.pool.query("select from waiting where due_at = put_off_until")).rowCount!;
+  await until(async () => (await putOff()) >= 30);
+  const stopped = relay.stop();
+  open();
+  await stopped;
+  assert.deepEqual([(await place.waiting()).length, await putOff()], [39, 0]);
+});

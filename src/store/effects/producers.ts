@@ -3,6 +3,7 @@
 import { textArray } from "../array.ts";
 import { queryByIndex, queryCommitted, type StoreCore } from "../connection.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
+import { openSlots } from "../queue/slots.ts";
 import { isLiveSchedule } from "../workers/schedule.ts";
 
 /** One producer's part of a destination's queue. It stands for the queue where a relay looks for work, and takes it. */
@@ -25,11 +26,19 @@ export const allSlots = (queue: string): string =>
 /** The tenant of the row `k` of `parked_key`, without what the SQL function `parked_tenant` has added. */
 export const parkedTenant = "substr(k.tenant, length(inbox.parked_tenant('', k.slot)) + 1)";
 
-const openSql = "select (inbox.own_slots(n.name, null)).low from unnest($1::text::text[]) as n (name)";
+const openSql = `
+select split_part(n.name, chr(1), 1) as queue, (inbox.own_slots(n.name, null)).low from unnest($1::text::text[]) as n (name)`;
 
 /** Makes the slots of each `ownQueue`. Twice is harmless. */
 export async function openOwnSlots(store: StoreCore, names: readonly string[]): Promise<void> {
-  await queryCommitted(store, openSql, [textArray(names.toSorted())]);
+  const rows = await queryCommitted<{ queue: string; low: number }>(store, openSql, [
+    textArray(names.toSorted()),
+  ]);
+  await openSlots(
+    store,
+    rows.map(({ queue }) => queue),
+    rows.map(({ low }) => low),
+  );
 }
 
 /** A producer whose effects wait for a destination, and for which no relay is running. */

@@ -5,7 +5,8 @@ import type { Lease } from "./stored-message.ts";
 /** By primary key: 64 rows, once for each queue. */
 const openSlotsSql = `
 insert into inbox.slot (queue, slot)
-select q.name, s.slot from unnest($1::text::text[]) as q (name) cross join generate_series(0, 63) as s (slot)
+select q.name, coalesce(q.first, 0) + s.slot from unnest($1::text::text[], $2::text::int[]) as q (name, first)
+ cross join generate_series(0, 63) as s (slot)
 on conflict (queue, slot) do nothing`;
 
 /**
@@ -27,9 +28,13 @@ update inbox.slot s
  where s.queue = own.queue and s.slot = own.slot
 returning s.slot, s.lease_token::text as token`;
 
-/** Makes the slots of these queues. Twice is harmless. */
-export async function openSlots(store: StoreCore, queues: readonly string[]): Promise<void> {
-  await query(store, openSlotsSql, [textArray(queues)]);
+/** Makes the slots of these queues, each from its first one on, or from 0. Twice is harmless. */
+export async function openSlots(
+  store: StoreCore,
+  queues: readonly string[],
+  firsts: readonly number[] = [],
+): Promise<void> {
+  await query(store, openSlotsSql, [textArray(queues), numberArray(firsts)]);
 }
 
 /** Prolongs leases and resolves with those that are still held. */

@@ -79,13 +79,15 @@ export const effectOperations: Operations = {
       await admin.retryNow({ messageId: "corrected" }),
     ];
   },
-  "sort the effects of two producers": async ({ store, inTransaction }) => {
+  "sort the effects of two producers": async ({ store, pool, inTransaction }) => {
     const destination = "shared";
     for (const producer of ["orders", "payroll"])
       await inTransaction((tx) =>
         testOutbox({ store, producer }).send(tx, effect("1", { destination, key: "k" })),
       );
     await openDestination(store, destination);
+    await pool.query("update waiting set slot = slot % 64 where queue = '>shared' and state = 'ready'");
+    await takeEffects(store, destination, { ownQueue: ownQueue(destination, "orders") });
     const taken = await takeEffects(store, destination, { ownQueue: ownQueue(destination, "payroll") });
     const unserved = (await listUnserved(store)).filter((one) => one.destination === destination);
     return [taken.map(({ producer }) => producer), unserved];
