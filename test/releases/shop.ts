@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import {
   createAdmin,
   defineConsumer,
@@ -63,12 +64,23 @@ export function openShop({ pool, schema }: TestDatabase, keys: PayloadKeys = pay
     });
   const route = (name: string, parts?: RouteParts, options?: Options): Route =>
     consumer(name, parts, options).route("main");
-  /** Runs the relay of these destinations until `isDone` holds. */
-  const relayUntil = (
+  /** Runs a relay of these destinations for each producer whose effects wait, until `isDone` holds. */
+  async function relayUntil(
     destinations: Destinations,
     isDone: () => boolean | Promise<boolean>,
     options?: Options,
-  ): Promise<void> => serveUntil(declare("shop", { ...options, destinations }), isDone);
+  ): Promise<void> {
+    const { rows } = await pool.query<{ producer: string }>(
+      `select producer from waiting where substr(queue, 2) = any ($1) and state <> 'discarded'
+       union select (producers::text[])[1] from effect_bundle where substr(queue, 2) = any ($1)`,
+      [Object.keys(destinations)],
+    );
+    const relays = rows.map(({ producer }) =>
+      declare("shop", { ...options, outbox: { producer }, destinations }),
+    );
+    assert.notEqual(relays.length, 0, "No effect waits.");
+    await Promise.all(relays.map((relay) => serveUntil(relay, isDone)));
+  }
   async function booked(consumer: string): Promise<string[]> {
     const { rows } = await pool.query<{ id: string }>(
       "select id from booked where consumer = $1 order by n",

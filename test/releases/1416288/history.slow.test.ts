@@ -94,7 +94,7 @@ test("effects keep their decisions and their digests, also after a repair", asyn
   const { admin, bodies, encrypted, withKeys, entry, send } = await convert(database);
   const idOf = async (messageId: string): Promise<string> => (await entry({ messageId }, admin)).id;
   await admin.repair(await idOf("open"), { payload: "7" }, mended);
-  const sent = await send("bank", 3, { ...withKeys, outbox: { producer: "orders" } });
+  const sent = await send("bank", 3, withKeys);
   assert.deepEqual(sent.map((effect) => `${effect.id} ${effect.text()}`).sort(), [
     "chosen 5",
     "open 7",
