@@ -2,6 +2,7 @@ import { codeOf } from "../errors.ts";
 import { delayAfter } from "../util/back-off.ts";
 import { errorToStore } from "../message/error-text.ts";
 import type { Verdict } from "../store/effects/settle.ts";
+import { resendSource } from "../store/history/resend-effects.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import {
   again,
@@ -46,7 +47,9 @@ export function verdictOf(
     };
   const failed = { lease, position, status, tookMs, error: errorToStore(answer.error) };
   const isUnclear = taken.mayHaveArrived === true || (!isRefused(answer) && answer.ambiguous);
-  const goesOn = "goesOn" in answer || codeOf(answer.error) === "not-stored";
+  // A resend has arrived before, so later effects need not wait for its missing header.
+  const goesOn =
+    "goesOn" in answer || (taken.source === resendSource && codeOf(answer.error) === "not-stored");
   const quarantined = {
     ...failed,
     error: isUnclear ? `${earlierAttempt} ${failed.error}` : failed.error,

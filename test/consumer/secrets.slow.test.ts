@@ -11,6 +11,7 @@ import { inboxConsole } from "../../src/console.ts";
 import {
   createAdmin,
   defineConsumer,
+  sent,
   doctor,
   formats,
   PermanentError,
@@ -20,7 +21,12 @@ import {
   subscribe,
   type MessageHandler,
 } from "../../src/index.ts";
-import { httpDestination, inboxDestination, webhookDestination } from "../../src/relay.ts";
+import {
+  httpDestination,
+  inboxDestination,
+  webhookDestination,
+  type HttpDestinationOptions,
+} from "../../src/relay.ts";
 import { runHere } from "../cli/in-process.ts";
 import { ann, partner, payloadKeys, sendingShop } from "../history/sending.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -314,7 +320,7 @@ for (const [reads, notSecret, seen] of [
 
 for (const way of ["deliver", "http"])
   for (const renewForMs of [undefined, 3_600_000])
-    test(`a ${renewForMs ? "renewal" : "resend"} by ${way} that lacks a header holds up no key`, async (t) => {
+    test(`a ${renewForMs ? "renewal" : "resend"} by ${way} that lacks a header holds up ${renewForMs ? "its" : "no"} key`, async (t) => {
       const place = await sendingShop(t);
       const { url, seen } = await guardedServer(t);
       const { ask, relay } = place.open(
@@ -329,14 +335,19 @@ for (const way of ["deliver", "http"])
       await ask({ ...effect, id: "live" });
       await relay();
       const ids = [...place.arrived.map(({ id }) => id), ...seen.map((one) => one["ce-id"])];
-      assert.deepEqual(ids, renewForMs ? ["live"] : ["old", "live"]);
+      assert.deepEqual(ids, renewForMs ? [] : ["old", "live"]);
       assert.equal(await place.admin.countQuarantine(), 1);
     });
 
 /** Sends one effect to `path` of a server that answers with `reply`. Resolves with all that is stored and logged of the response. */
 async function echoed(
   t: TestContext,
-  { status, path, isWebhook = false }: { status: number; path: string; isWebhook?: boolean },
+  {
+    status,
+    path,
+    isWebhook = false,
+    judge,
+  }: { status: number; path: string; isWebhook?: boolean; judge?: HttpDestinationOptions["judge"] },
   reply: (request: IncomingMessage) => string | undefined,
 ) {
   const place = await sendingShop(t, { redactHeaders: ["X-Pin"] });
@@ -353,7 +364,7 @@ async function echoed(
   const via = () =>
     isWebhook
       ? webhookDestination({ ...options, endpoint, allowPrivateAddresses: true })
-      : httpDestination({ ...options, url });
+      : httpDestination({ ...options, url, judge });
   const { ask, consumer } = place.open({}, { deliver: undefined, via });
   await ask({ id: "order-2030-17", headers: { "x-token-symbol": "USDC", "x-token-count": "12345678" } });
   await consumer.start(quietly);
@@ -372,17 +383,25 @@ const withTokens = "/hooks/HUSHq7Lm2Xv9Rk4?api_key=HUSH-query&sig=HUSH9x8y7z%2B6
 for (const isWebhook of [false, true])
   for (const status of [200, 404, 500])
     test(`a ${status} to ${isWebhook ? "a webhook" : "a request"} is stored without the secrets that it quotes`, async (t) => {
-      const { all } = await echoed(t, { status, path: withTokens, isWebhook }, ({ url, headers }) => {
+      const path = status === 200 ? withTokens.replace("HUSHq7Lm2Xv9Rk4", "orders") : withTokens;
+      const { all } = await echoed(t, { status, path, isWebhook }, ({ url, headers }) => {
         const login = headers.authorization!.slice("Basic ".length);
         const key = String(headers["x-api-key"]).replaceAll("/", "\\/");
         return `Cannot POST ${url} with ${String(headers["x-pin"])}, ${key}, ${login} and ${atob(login)}`;
       });
-      assert.match(
-        all,
-        status === 200 ? /Cannot POST \*/ : /POST \/hooks\/\*{3}\?api_key=\*{3}&sig=\*{3}&page=2 /,
-      );
+      assert.match(all, /POST \/hooks\/(\*{3}|orders)\?api_key=\*{3}&sig=\*{3}&page=2 /);
       assert.doesNotMatch(all, /HUSH|YW5u/);
     });
+
+test("a judge reads the response as it came, and its verdict is stored without the secrets", async (t) => {
+  const path = "/orders/5678901234567/refunds";
+  const { result } = await echoed(
+    t,
+    { status: 422, path, judge: ({ body }) => sent(JSON.parse(body)) },
+    ({ headers }) => JSON.stringify({ order: 5678901234567, key: headers["x-api-key"] }),
+  );
+  assert.equal(result, '{"order":5678901234567,"key":"***"}');
+});
 
 test("the error of a broken connection has no secret of the URL", async (t) => {
   const { all } = await echoed(t, { status: 0, path: withTokens }, () => undefined);
@@ -396,11 +415,12 @@ test("an error keeps a path of words, versions, dates and the effect's id", asyn
   assert.ok(all.includes(`Cannot POST ${path}`), all);
 });
 
-test("a result keeps an id of the URL, a link below it, and values whose headers only look secret", async (t) => {
+test("a result keeps an id of the URL, links to it, and values whose headers only look secret", async (t) => {
   const path = "/accounts/acct_1Hx9Zk2Lm4/charges";
   const body = JSON.stringify({
     account: "acct_1Hx9Zk2Lm4",
-    self: `${path}/7`,
+    self: path,
+    pdf: `${path}.pdf`,
     symbol: "USDC",
     count: 12345678,
   });

@@ -1,7 +1,7 @@
 import { InboxError, invalidOption } from "../../errors.ts";
 import { addsHeaders, lostCredential } from "../../message/credential-headers.ts";
 import { ownHidden, type Hidden } from "../../message/hidden.ts";
-import { again, isAnswer, isRefused, refused, type Answer } from "../../relay/answer.ts";
+import { again, isAnswer, isRefused, isSent, refused, type Answer } from "../../relay/answer.ts";
 import { defaultTimeoutMs } from "../../relay/destination-settings.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
@@ -196,12 +196,12 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
     };
   }
 
-  async function send(effect: Effect, target: Target, call: Call): Promise<HttpAnswer> {
+  async function requestOf(effect: Effect, target: Target, call: Call): Promise<OutgoingRequest> {
     const own = typeof headers === "function" ? await headers(effect) : headers;
     // `Object.entries` throws if the function found nothing, so that no request lacks its credentials.
     const added = { ...target.headers, ...Object.fromEntries(Object.entries(own)) };
     const signature = target.keys.length === 0 ? {} : signatureHeaders(effect, target.keys, now());
-    let request: OutgoingRequest = {
+    const request: OutgoingRequest = {
       url: target.url,
       method,
       headers: { ...requestHeaders(effect, added, plain), ...signature },
@@ -211,11 +211,15 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
     };
     const lost = lostCredential(request);
     if (lost !== undefined) throw lost;
+    return request;
+  }
+
+  async function send(request: OutgoingRequest): Promise<HttpAnswer> {
     for (let redirects = 0; ; redirects++) {
       const answer = await client.send(request);
       const next =
         redirects < maxRedirects && preset === undefined ? redirectOf(answer, request.url) : undefined;
-      if (next === undefined) return withoutEcho(answer, request, [effect.id, effect.key ?? ""]);
+      if (next === undefined) return answer;
       if (next.origin !== request.url.origin) return { ...answer, body: otherOrigin };
       request = { ...request, url: next };
     }
@@ -223,9 +227,14 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
 
   async function attempt(effect: Effect, target: Target, call: Call): Promise<Answer> {
     try {
-      const answer = await send(effect, target, call);
+      const request = await requestOf(effect, target, call);
+      const answer = await send(request);
       const judged = judge?.(answer, effect);
-      const verdict = judged ?? (preset?.read ?? readStatus)(answer, now());
+      const isResult = isAnswer(judged) ? isSent(judged) : answer.status < 300;
+      const echo = { request, body: answer.body, ids: [effect.id, effect.key ?? ""], isResult };
+      const verdict = isAnswer(judged)
+        ? withoutEcho(judged, echo)
+        : (judged ?? (preset?.read ?? readStatus)(withoutEcho(answer, echo), now()));
       // A preset retries what would otherwise be refused.
       if (isRefused(judged ?? readStatus(answer, now())) && mayBeAboutHeaders(answer, effect))
         return asOverLimit(verdict);
