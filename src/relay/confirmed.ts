@@ -8,7 +8,17 @@ import { answerOfError } from "./failure.ts";
 /** A program may mean one of these as "it was done before", so the effect is not sent again. */
 const mayMeanDone: readonly number[] = [404, 409, 410];
 
-const describesError: readonly string[] = ["error", "errors", "message", "code", "statusCode", "extensions"];
+const describesError: readonly string[] = [
+  "error",
+  "errors",
+  "error_description",
+  "message",
+  "code",
+  "status",
+  "statusCode",
+  "requestId",
+  "extensions",
+];
 const onPurpose = "If that status means success, return sent() without the response.";
 
 const reportedFailure =

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { defineConsumer, sent, type HandlerContext, type Message } from "../../src/index.ts";
+import { defineConsumer, PermanentError, sent, type HandlerContext, type Message } from "../../src/index.ts";
 import { requestedEffects } from "../../src/testing/requested-effects.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { resultOf } from "../support/failed-call.ts";
@@ -160,6 +160,18 @@ test("a call in another transaction does not wait for the handler's effects, nor
     assert.deepEqual(await waiting(), ["a first"]);
   });
   assert.deepEqual([outcome, await waiting()], ["applied", ["a first", "b first"]]);
+});
+
+test("a call in another transaction works after an error has aborted the handler's", async (t) => {
+  const { outbox, pool, handle, waiting } = await payouts(t);
+  await handle("", async ({ tx: aborted, outbox: own }) => {
+    own.send(text("a"));
+    await aborted.query("select 1 / 0").catch(async (error: unknown) => {
+      await inTransaction(pool, (tx) => outbox.send(tx, text("a")));
+      throw new PermanentError(String(error));
+    });
+  });
+  assert.deepEqual(await waiting(), ["a first"]);
 });
 
 test("a copy of a message whose effect was cancelled is a duplicate", async (t) => {

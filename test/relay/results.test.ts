@@ -86,6 +86,8 @@ const failures: Readonly<Record<string, unknown>> = {
   throttled: { errors: [failure.error], extensions: { cost: {} } },
   "json-rpc": { jsonrpc: "2.0", id: 1, error: { code: -32_000 } },
   telegram: { ok: false, error_code: 400, description: "chat not found" },
+  oauth: { error: "invalid_grant", error_description: "It has expired." },
+  "with status": { error: failure.error, status: 400, requestId: "r1" },
   unsuccessful: { success: false, message: "declined" },
   boom: { statusCode: 400, error: "Bad Request", message: "No." },
   fulfilled: [{ status: "fulfilled", value: failure }],
