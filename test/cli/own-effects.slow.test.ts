@@ -49,7 +49,7 @@ test("with a module, a command about its destination selects the effects that it
     return stdout
       .trim()
       .split("\n")
-      .map((row) => JSON.parse(row).producer)
+      .map((row) => (JSON.parse(row) as { producer: string }).producer)
       .sort();
   }
   assert.deepEqual(await producersOf("waiting --destination there"), own);

@@ -119,7 +119,7 @@ test("an unknown option of again is logged, and its effect is kept as one that m
   await startRelay(t, place, { there }, { logger });
   assert.deepEqual(await until(place.attempts, (all) => all.length > 0), ["a: ambiguous"]);
   const [entry] = await createAdmin({ store: place.store }).listQuarantine();
-  assert.match(entry!.error!, /no option again: retryAfterMs\. Did you mean afterMs\?/);
+  assert.match(entry!.error, /no option again: retryAfterMs\. Did you mean afterMs\?/);
   await until(
     async () => JSON.stringify(logged),
     (text) => text.includes("retryAfterMs"),

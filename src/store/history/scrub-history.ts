@@ -5,7 +5,8 @@ import { pagesIn, pagesOf, type CleanupJob } from "../retention/delete-part.ts";
 /** A scan of a small table, and `inbox_history_time`. */
 const dueSql = `
 select d.consumer, d.source, d.secret_headers as pattern,
-       coalesce((select ${pagesIn("h")} from inbox.inbox_history h where h.consumer = d.consumer and h.source = d.source limit 1), 1) as pages
+       coalesce((select ${pagesIn("h")} from inbox.inbox_history h where h.consumer = d.consumer
+                  order by h.source, h.handled_at limit 1), 1) as pages
   from inbox.declared_route d where d.secret_headers is distinct from d.scrubbed_headers`;
 
 /** By a scan of some pages. It writes only rows that have a credential. */

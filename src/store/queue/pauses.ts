@@ -27,10 +27,11 @@ export const isAboutPart =
 /** The second column of that index. Empty for a destination. */
 export const routeDecided = "coalesce(d.subject ->> 'route', '')";
 
-/** Whether the destination with the queue `$1` is paused. One probe of `decision_part_pause`. */
+/** Whether the destination with the queue or the `ownQueue` `$1` is paused. One probe of `decision_part_pause`, which alone has this order. */
 export const destinationPausedSql = `
 coalesce((select d.kind = 'pause-destination' from inbox.decision d
-           where d.queue = split_part($1::text, chr(1), 1) and ${routeDecided} = '' and ${isAboutPart} order by d.id desc limit 1), false)`;
+           where d.queue between split_part($1::text, chr(1), 1) and split_part($1::text, chr(1), 1) and ${routeDecided} = '' and ${isAboutPart}
+           order by d.queue desc, d.id desc limit 1), false)`;
 
 /** What is paused of a consumer. */
 export interface Pauses {
