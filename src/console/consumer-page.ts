@@ -68,7 +68,7 @@ function failingSection(visit: Visit, failing: readonly Failing[]): Html | false
 async function quarantineSection(visit: Visit, consumer: string): Promise<Html | false> {
   const rows = await visit.admin.listQuarantine({ consumer, limit: 5 });
   return table({
-    heading: html`<div class="bar"><h2>Newest in quarantine</h2><a href="${link(visit, "entries", { consumer })}">Decide on them</a></div>`,
+    heading: html`<div class="bar"><h2>Newest in quarantine</h2><a href="${link(visit, "entries", { consumer })}">List all</a></div>`,
     columns: { Message: "", Error: "words", "Last failed": "n" },
     rows: rows.map((row) => ({
       cells: [

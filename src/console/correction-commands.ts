@@ -31,9 +31,11 @@ async function routesOf({ store }: Visit, filter: PageFilter): Promise<readonly 
 }
 
 function whyNotByFlags({ store, schemasPath }: Visit, filter: PageFilter): string | undefined {
-  const lacking = (["text", "key", "tenant"] as const).filter((name) => filter[name] !== undefined);
+  const lacking = (["text", "key", "tenant", "producer", "messageId"] as const).filter(
+    (name) => filter[name] !== undefined,
+  );
   if (lacking.length > 0)
-    return `A replay cannot filter by ${lacking.join(" or ")}. Filter only by route, type and time, and let your handler skip the other messages.`;
+    return `A replay cannot filter by ${lacking.join(" or ").replace("messageId", "id")}. Filter only by route, type and time, and let your handler skip the other messages.`;
   if (filter.outcome === "ignored")
     return 'A correction takes only applied messages. For ignored messages, use "inbox history apply".';
   if (schemasPath !== undefined && store.schema === homeName)

@@ -21,7 +21,14 @@ import { hiddenFields } from "./selection.ts";
 import { capital } from "./show.ts";
 import { link, type Query, type Visit } from "./visit.ts";
 
-const typedFields = { text: "Contains", type: "Type", key: "Key", tenant: "Tenant" } as const;
+const typedFields = {
+  text: "Contains",
+  type: "Type",
+  key: "Key",
+  tenant: "Tenant",
+  producer: "Producer",
+  id: "Id",
+};
 /** The labels of a range of time. */
 export const timeFields = { since: "From (UTC)", until: "Until (UTC)" } as const;
 const names = [
@@ -35,10 +42,13 @@ const names = [
 /** What routes have applied or ignored, or the effects of a destination that have ended, newest first. */
 export async function history(visit: Visit): Promise<Page> {
   const { store, redaction, query } = visit;
-  // A form also sends the fields that were left empty.
-  const given: Query = Object.fromEntries(names.map((name) => [name, query.get(name) || undefined]));
+  // A form also sends the fields that were left empty. But tenants share ids, so with an id, an empty tenant means none.
+  const given = Object.fromEntries(names.map((name) => [name, query.get(name) || undefined]));
+  if (given["id"] !== undefined) given["tenant"] = query.get("tenant") ?? undefined;
+  const { id: messageId, ...fields } = given;
+  const outcome = given["outcome"] as HistoryOutcome | undefined;
   const [since, until] = [timeOf(given["since"]), timeOf(given["until"])];
-  const filter = { ...given, outcome: given["outcome"] as HistoryOutcome | undefined, since, until };
+  const filter = { ...fields, messageId, outcome, since, until };
   const page = await ifAllowed(
     listHistory(store, redaction, { ...filter, after: query.get("after") ?? undefined }),
   );
@@ -46,7 +56,9 @@ export async function history(visit: Visit): Promise<Page> {
   const { rows, next, stoppedAt } = page;
   const { destination } = given;
   const gaps = historyGaps(page);
-  const flags = { ...given, since: since?.toISOString(), until: until?.toISOString() };
+  const flags = { ...fields, "message-id": messageId, since: since?.toJSON(), until: until?.toJSON() };
+  const kept = new Set((await ifAllowed(destinationHistories(store)))?.map((one) => one.destination));
+  const mayResend = visit.me.may === "decide" && destination !== undefined && kept.has(destination);
   const list =
     rows.length > 0
       ? historyTable(visit, bar("Newest first", commandLine(visit, ["history", "list"], flags)), rows)
@@ -56,10 +68,10 @@ export async function history(visit: Visit): Promise<Page> {
   return {
     title: "History",
     tab: "history",
-    body: html`<div class="title"><h1>History</h1><p class="dim">${destination === undefined ? "The messages that routes have applied or ignored." : `The effects to ${destination} that were sent or given up.`} Open one to read its payload.</p>${await historyChoice(visit, given)}</div>
+    body: html`<div class="title"><h1>History</h1><p class="dim">${destination === undefined ? "The messages that routes have applied or ignored." : `The effects to ${destination} that were sent or given up.`} Open one to read its payload.</p>${historyChoice(visit, given, kept)}</div>
 ${await filterForm(visit, given)}
 ${gaps.length > 0 && html`<div role="status">${gaps.map((gap) => html`<p>${gap}</p>`)}</div>`}
-${visit.me.may === "decide" && rows.some(({ outcome }) => outcome === "sent" || outcome === "expired") && resendButton(visit, given)}
+${mayResend && resendButtons(visit, given)}
 ${rows.length > 0 && destination === undefined && (await correctionCommands(visit, filter))}
 <div>${list}
 ${next !== undefined && html`<p class="row actions"><a class="button" href="${link(visit, "history", { ...given, after: next })}">${stoppedAt === undefined ? "Older" : "Search further back"}</a></p>`}</div>`,
@@ -85,8 +97,7 @@ ${Object.entries(typedFields).map((field) => filterInput(given, field))}${Object
 }
 
 /** Links to the history of the routes and to that of each destination, if any destination has one. */
-async function historyChoice(visit: Visit, given: Query): Promise<Html | false> {
-  const kept = new Set((await ifAllowed(destinationHistories(visit.store)))?.map((one) => one.destination));
+function historyChoice(visit: Visit, given: Query, kept: ReadonlySet<string>): Html | false {
   const one = (destination: string | undefined): Html =>
     html`<a href="${link(visit, "history", { ...given, route: undefined, outcome: undefined, destination })}"${destination === given["destination"] && html` aria-current="true"`}>${destination === undefined ? "Messages" : `Effects to ${destination}`}</a>`;
   return (
@@ -95,8 +106,12 @@ async function historyChoice(visit: Visit, given: Query): Promise<Html | false> 
   );
 }
 
-/** Leads to the preview of a resend with the same filter. */
-const resendButton = (visit: Visit, given: Query): Html =>
-  given["text"] === undefined
-    ? html`<p><a class="button" href="${link(visit, "resend", { ...given, outcome: undefined })}">Resend the sent effects that match…</a></p>`
+/** Leads to the previews that cover the filter and no more. An expired effect that still waits is in its preview, but not yet in the history. */
+function resendButtons(visit: Visit, { outcome, ...given }: Query): Html {
+  const button = (ended: string, text: string, renew?: string): Html | false =>
+    ended === (outcome ?? ended) &&
+    html`<a class="button" href="${link(visit, "resend", { ...given, renew })}">${text}</a>`;
+  return given["text"] === undefined
+    ? html`<p class="row">${button("sent", "Resend the sent effects that match…")}${button("expired", "Send what expired…", "3d")}</p>`
     : html`<p class="dim">To resend, open an effect, or filter without “Contains”.</p>`;
+}

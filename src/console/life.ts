@@ -81,10 +81,10 @@ function attempted(
   return { at, kind, what, more: text && html`<code>${short(text, 500)}</code>` };
 }
 
-const failed = (visit: Visit, { id, error, lastFailedAt }: QuarantineRow): Moment => ({
+const failed = (visit: Visit, { id, error, lastFailedAt, givenUpBy }: QuarantineRow): Moment => ({
   at: lastFailedAt,
   kind: "bad",
-  what: "Put aside until someone decides",
+  what: givenUpBy === undefined ? "Put aside until someone decides" : `${givenUpBy} gave up on it`,
   more: html`<a href="${link(visit, `entry/${id}`)}">Entry ${id}</a>: <code>${short(error, 500)}</code>`,
 });
 

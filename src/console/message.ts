@@ -23,6 +23,7 @@ import { pauseLink } from "./pause-link.ts";
 import { effectName, labelsOf, type Labels } from "../operate/effect-name.ts";
 import { tenantsWireId } from "../store/explain/by-wire-id.ts";
 import { waitingBody } from "../store/explain/waiting-body.ts";
+import { isPastLifetime } from "../operate/past-lifetime.ts";
 
 type Named = Pick<Found, "consumer" | "destination" | "tenant" | "producer" | "id">;
 
@@ -82,8 +83,12 @@ export async function message(visit: Visit): Promise<Page> {
   const ended = effectHistory.at(-1);
   const kept = history.at(-1) ?? ended;
   const named = { ...one, ...labelsOf(one) };
-  const canResend =
-    visit.me.may === "decide" && ended?.outcome === "sent" && !ended.erased && one.resend === undefined;
+  const hasExpired = isPastLifetime(waiting);
+  const canResend = ended?.outcome === "sent" && !ended.erased && one.resend === undefined;
+  const hasFailed = waiting?.error !== undefined && waiting.code !== "handler-deferred";
+  const button = (text: string, path: string): Html | false =>
+    visit.me.may === "decide" &&
+    html`<p><a class="button" href="${link(visit, path, { consumer, destination, producer: one.producer, tenant: one.tenant, id: one.id })}">${text}</a></p>`;
   const explained = commandLine(visit, ["explain"], {
     "--": one.id,
     consumer,
@@ -98,11 +103,14 @@ export async function message(visit: Visit): Promise<Page> {
 <h1>${shownId(named, 200)}</h1>
 <p>${isOnlyIgnored(one) ? is("", "Ignored: no handler took it, or its handler returned ignored(…), so another copy can still be applied") : stateOf(one)}</p>
 ${openEntries.map((entry) => html`<p>${is("bad", "")}<a href="${link(visit, `entry/${entry}`)}">Decide on entry ${entry}</a></p>`)}
+${hasExpired && html`<p>Its lifetime ended at ${time(waiting!.expiresAt!, now, true)}, so no relay will send it.</p>`}
 ${one.pauses?.map((pause) => pauseText(visit, pause))}
-${waiting !== undefined && !waitsOnlyForPause(one) && html`<p>${waitText(visit, one)}</p>`}
+${waiting !== undefined && !hasExpired && !waitsOnlyForPause(one) && html`<p>${waitText(visit, one)}</p>`}
+${hasFailed && html`<p>Last error: <code>${short(waiting.error, 4_000)}</code></p>`}
 ${one.causedBy && causeText(visit, one.causedBy)}
 ${(waiting !== undefined || one.inBundle) && destination !== undefined && html`<p>${cancelButton(visit, { ...one, destination })}</p>`}
-${canResend && html`<p><a class="button" href="${link(visit, "resend", { destination, producer, tenant: one.tenant, id })}">Resend…</a></p>`}
+${hasFailed && consumer !== undefined && waiting.state !== "behind" && button("Give up…", "give-up")}
+${canResend && button("Resend…", "resend")}
 </div>
 <div class="split">
 <div class="stack"><section>${bar("What happened", explained)}
@@ -110,7 +118,7 @@ ${canResend && html`<p><a class="button" href="${link(visit, "resend", { destina
 ${content && payloadPart(content, "Payload")}
 ${history.map((row) => payloadPart(row, history.length > 1 || content !== undefined ? `Payload that ${row.route} ${row.outcome}` : "Payload"))}
 ${effectHistory.map((row) => payloadPart(row, effectHistory.length > 1 || content !== undefined ? `Payload in the history (${row.outcome})` : "Payload"))}
-${kept === undefined && ["applied", "sent"].includes(one.state) && html`<p class="dim">${one.historyDenied === true ? historyDenied : html`Its payload is not kept. ${destination === undefined ? "A route keeps its messages" : "A destination keeps its effects"} once you give it the option <code>history</code>.`}</p>`}</div>
+${kept === undefined && ["applied", "sent"].includes(one.state) && html`<p class="dim">${one.historyDenied === true ? historyDenied : html`Its payload is not kept. Only the option <code>history</code> keeps a payload, and only for the time that it names.`}</p>`}</div>
 <aside class="stack">
 ${effects.length > 0 && (await effectTable(visit, effects))}
 ${facts([
@@ -135,9 +143,13 @@ ${facts([
 }
 
 /** Where a message or an effect stands. */
-export function stateOf({ state, pauses, resend }: Pick<Explanation, "state" | "pauses" | "resend">): Html {
+export function stateOf(
+  one: Pick<Explanation, "state"> & Partial<Pick<Explanation, "pauses" | "resend" | "waiting">>,
+): Html {
+  const { state, pauses, resend, waiting } = one;
   if (resend !== undefined)
     return is(resend === "waiting" ? "wait" : "bad", `Delivered, and ${resendTexts[resend]}`);
+  if (isPastLifetime(waiting)) return is(...states.expired);
   return pauses === undefined || state === "failed"
     ? is(...states[state])
     : is("wait", "Waiting for the end of a pause");

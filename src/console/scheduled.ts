@@ -9,6 +9,7 @@ import { count, duration, mostCounted, short, time } from "./show.ts";
 import { table, type Row } from "./table.ts";
 import { link, type Visit } from "./visit.ts";
 import { holdingPauses } from "../operate/holding-pauses.ts";
+import { isPastLifetime } from "../operate/past-lifetime.ts";
 
 const shown = 50;
 
@@ -49,7 +50,7 @@ function scheduledRow(visit: Visit, row: WaitingRow, isPaused: boolean): Row {
   return {
     cells: [
       html`<a href="${messagePath(visit, { ...row, id })}">${shownId({ ...row, id }, 60)}</a>`,
-      rateLimited ? "–" : due,
+      isPastLifetime(row) ? "never: it has expired" : rateLimited ? "–" : due,
       `${isPaused ? "the end of the pause, and " : ""}${rateLimited ? "the rate limit of its tenant" : why}`,
       ...[type, tenant, key].map((text) => short(text || "–", 60)),
       cancelButton(visit, { ...row, destination, id }) || "–",

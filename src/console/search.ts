@@ -4,6 +4,7 @@ import { historyDenied, historyGaps, ifAllowed } from "../operate/show-history.t
 import { mostFound } from "../store/explain/find-traces.ts";
 import { hasMoreIds, mostIdsRead } from "../store/explain/last-applied.ts";
 import { hasMoreHistory } from "../store/explain/history-names.ts";
+import { isStoredName } from "../store/explain/stored-name.ts";
 import { html } from "./html.ts";
 import { messagePath, shownId, tenantLink } from "./message.ts";
 import { bar, empty, notice, type Page } from "./page.ts";
@@ -27,13 +28,15 @@ export async function search(visit: Visit): Promise<Page | string> {
   // Last, because these know their entries in quarantine.
   const found: readonly Found[] = [...named, ...quickly];
   const entry = /^\d{1,19}$/.test(text) ? await admin.show(text) : undefined;
+  const decided = entry?.status === "open" ? undefined : entry?.status;
   const all: readonly Found[] =
     entry === undefined ? found : [...found, { ...entry, id: undefined, entry: text }];
   const places = all.map((one) => {
     const isNamed = one.id !== undefined && one.producer !== undefined;
     const to = isNamed ? messagePath(visit, one) : link(visit, `entry/${one.entry}`);
     const name = html`<a href="${to}">${isNamed ? shownId(one, 100) : `Entry ${one.entry}`}</a>`;
-    const state = one.entry === undefined ? capital(one.outcome ?? one.effectOutcome ?? "") : "In quarantine";
+    const outcome = (one.entry === text ? decided : undefined) ?? (one.entry && "in quarantine");
+    const state = capital(outcome ?? one.outcome ?? one.effectOutcome ?? "");
     const queue = placeName(one);
     return { to, cells: [name, queue, tenantLink(visit, one.tenant), one.producer ?? "–", state] };
   });
@@ -52,7 +55,11 @@ export async function search(visit: Visit): Promise<Page | string> {
   const gaps = history === undefined ? [...leftOut, historyDenied] : leftOut;
   // One result for a text must not look like the only one if something has not been searched.
   const isCertain = leftOut.length === 0 || all[0]?.id === text;
-  if (rows.length === 1 && !mayBeShared && isCertain) return rows[0]!.to;
+  const isTenant =
+    everywhere && (await isStoredName([store], { kind: "tenant", name: text, inLedger: true }));
+  const tenantPath = link(visit, "tenant", { tenant: text });
+  if (rows.length === 0 && isTenant && isCertain) return tenantPath;
+  if (rows.length === 1 && !mayBeShared && isCertain && !isTenant) return rows[0]!.to;
   const nothing =
     everywhere && gaps.length === 0
       ? empty(
@@ -62,7 +69,8 @@ export async function search(visit: Visit): Promise<Page | string> {
       : empty("It is not among those that were searched.");
   return {
     title: text,
-    body: html`<div class="title"><p class="dim">Search</p><h1>${rows.length === 0 ? "Nothing found for" : `${counted(rows.length, "result")} for`} ${short(text, 100)}</h1></div>
+    body: html`<div class="title"><p class="dim">Search</p><h1>${rows.length === 0 ? "Nothing found for" : `${counted(rows.length, "result")} for`} ${short(text, 100)}</h1>
+${(isTenant || !everywhere) && html`<p>${isTenant ? "A tenant has this name:" : "If this is the name of a tenant:"} <a href="${tenantPath}">open its page</a>.</p>`}</div>
 ${rows.length === 0 ? nothing : table({ heading: bar("Messages and effects"), columns: { Message: "", For: "", Tenant: "", Producer: "", State: "" }, rows })}
 ${gaps.map((gap) => html`<p>${gap}</p>`)}
 ${redaction.namesParts && html`<p class="dim">Hidden fields are not searched.</p>`}

@@ -1,4 +1,6 @@
 import type { Explanation } from "../operate/explain.ts";
+import { holdingPauses, pauseEnd } from "../operate/holding-pauses.ts";
+import type { WaitingRow } from "../store/queue/list-waiting.ts";
 import { ifAllowed } from "../operate/show-history.ts";
 import { lastTried } from "../store/effects/effect-results.ts";
 import { destinationHistories } from "../store/history/destination-history.ts";
@@ -6,12 +8,14 @@ import { listFailing } from "../store/stuck/failing.ts";
 import { commandLine } from "./command-line.ts";
 import { entryLink } from "./entries.ts";
 import { historyTable } from "./history-table.ts";
-import { html, type Html } from "./html.ts";
+import { pauseText } from "./headline.ts";
+import { html, type Html, type Part } from "./html.ts";
 import { messagePath, shownId } from "./message.ts";
 import { bar, empty, facts, notice, type Page } from "./page.ts";
 import { count, duration, short, time } from "./show.ts";
 import { table } from "./table.ts";
 import { link, placeName, type Visit } from "./visit.ts";
+import { isPastLifetime } from "../operate/past-lifetime.ts";
 
 const limit = 10;
 
@@ -32,9 +36,11 @@ export async function tenantPage(visit: Visit): Promise<Page> {
     parts.push(await destinationPart(visit, { tenant, destination }, kept.has(destination)));
   const waiting = await admin.listWaiting({ tenant, limit });
   const entries = await admin.listQuarantine({ tenant, limit });
+  const turns: Part[] = [];
+  for (const row of waiting) turns.push(await nextAttempt(visit, row));
   return {
     title: `Tenant ${short(tenant, 60)}`,
-    body: html`<div class="title"><p class="dim">Tenant</p><h1>${short(tenant, 200)}</h1></div>
+    body: html`<div class="title"><p class="dim">Tenant</p><h1>${short(tenant, 200)}</h1><p><a href="${link(visit, "history", { tenant })}">The history of its messages</a></p></div>
 ${tried !== null && html`<p role="status">The relays were asked to try ${short(tried, 60)} for this tenant. Reload the page in a few seconds to see the result.</p>`}
 ${parts}
 ${table({
@@ -47,17 +53,13 @@ ${table({
     "Next attempt": "",
     Waited: "n",
   },
-  rows: waiting.map((row) => ({
+  rows: waiting.map((row, at) => ({
     cells: [
       html`<a href="${messagePath(visit, { ...row, id: row.messageId })}">${shownId({ ...row, id: row.messageId }, 60)}</a>`,
       placeName(row),
       short(row.key ?? "–", 60),
       short(row.error ?? "–"),
-      row.state === "behind"
-        ? "after an earlier one"
-        : row.dueAt && row.dueAt > now
-          ? time(row.dueAt, now, true)
-          : "now",
+      turns[at],
       duration(row.waitedMs),
     ],
   })),
@@ -71,6 +73,14 @@ ${table({
   })),
 })}`,
   };
+}
+
+async function nextAttempt({ store, now }: Visit, row: WaitingRow): Promise<Part> {
+  if (isPastLifetime(row)) return "never: it has expired";
+  if (row.state === "behind") return "after an earlier one";
+  const [pause] = (await holdingPauses(store, row))(row);
+  if (pause !== undefined) return `after ${pauseEnd(pause)}`;
+  return row.dueAt && row.dueAt > now ? time(row.dueAt, now, true) : "now";
 }
 
 /** The newest attempt of the effects that wait and of these others. No index has attempts by tenant, and `explain` applies `redact`. */
@@ -112,15 +122,17 @@ async function destinationPart(visit: Visit, filter: Recipient, hasHistory: bool
   const button = (text: string, path: string, more = {}): Html =>
     html`<a class="button" href="${link(visit, path, { ...filter, ...more })}">${text}</a>`;
   const mayDecide = me.may === "decide";
+  const [pause] = (await holdingPauses(store, { destination: filter.destination }))({});
   return html`<section>${bar(`Effects to ${filter.destination}`)}
 ${facts([
   ["Waiting", html`<a href="${link(visit, "waiting", { ...filter })}">${count(waiting)}</a>`],
+  ["Paused", pause && pauseText(pause)],
   ["Last attempt", last && time(last.at, now, true)],
   ["Last status", last?.status?.toString()],
   ["Last error", last?.error && short(last.error, 500)],
 ])}
 <p class="row actions">${mayDecide && hasHistory && button("Send what expired…", "resend", { renew: "3d" })}
-${mayDecide && waiting > 0 && [button("Try now…", "try"), button("Cancel what waits…", "cancel-matching")]}
+${mayDecide && waiting > 0 && [pause === undefined && button("Try now…", "try"), button("Cancel what waits…", "cancel-matching")]}
 ${hasHistory && [mayDecide && button("Resend…", "resend"), button("History", "history")]}</p></section>
 ${historyTable(visit, bar(`The last effects to ${filter.destination} that have ended`), ended.slice(0, 5))}`;
 }

@@ -14,6 +14,7 @@ import type { ConsumerState } from "../store/consumer-states.ts";
 import { routeTable } from "./route-table.ts";
 import { gapNotes, waitingFilterForm, waitingFilterIn } from "./waiting-filter.ts";
 import { resendSource } from "../store/history/resend-effects.ts";
+import { isPastLifetime } from "../operate/past-lifetime.ts";
 
 const shown = 30;
 const endOfPause = "the end of the pause";
@@ -54,7 +55,11 @@ export async function waiting(visit: Visit): Promise<Page> {
   const hasTenants = rows.some((row) => row.tenant !== "");
   const now = (await visit.admin.consumers()).find((one) => one.consumer === consumer);
   const pausesOf = await holdingPauses(store, { consumer, destination });
-  const isPaused = (row: WaitingRow): boolean => row.state !== "behind" && pausesOf(row).length > 0;
+  function waitsFor(row: WaitingRow): Part {
+    if (isPastLifetime(row)) return "nothing: it has expired";
+    if (row.state !== "behind" && pausesOf(row).length > 0) return endOfPause;
+    return obstacleTo(row, now) ?? turnOf(visit, row, chosen);
+  }
   const next = bar(
     `${isFiltered ? "Found" : "Next"} for ${name}`,
     commandLine(visit, ["waiting"], { ...place, ...flags }),
@@ -94,7 +99,7 @@ ${table({
     waitingRow(visit, row, [
       ...(hasRoutes ? [row.route ?? "–"] : []),
       ...(hasTenants ? [tenantLink(visit, row.tenant)] : []),
-      isPaused(row) ? endOfPause : (obstacleTo(row, now) ?? turnOf(visit, row, chosen)),
+      waitsFor(row),
       short(row.key ?? "–", 60),
       short(row.type ?? "–", 60),
       short(row.preview ?? "–", 120),

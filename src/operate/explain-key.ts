@@ -6,6 +6,7 @@ import { explainNamed, isOnlyIgnored, type Explanation, type MessageState } from
 import { createRedaction } from "./redact.ts";
 import { ifAllowed, nameOfRow } from "./show-history.ts";
 import { labelsOf } from "./effect-name.ts";
+import { isPastLifetime } from "./past-lifetime.ts";
 
 /** A message or an effect in the list of a key. It has no payload. */
 export interface KeyLine
@@ -74,7 +75,8 @@ function lineOf(one: Explanation, found: Keyed | undefined): KeyLine {
     found?.at ??
     one.effectHistory?.at(-1)?.handledAt ??
     one.at;
-  const state = isOnlyIgnored(one) ? "ignored" : one.state;
+  const hasExpired = one.resend === undefined && isPastLifetime(one.waiting);
+  const state = isOnlyIgnored(one) ? "ignored" : hasExpired ? "expired" : one.state;
   const type = found?.type ?? labelsOf(one).type;
   const [entry] = one.openEntries;
   return {
@@ -88,8 +90,7 @@ function lineOf(one: Explanation, found: Keyed | undefined): KeyLine {
     id,
     type,
     entry,
-    waitsFor,
-    pauses,
+    ...(!hasExpired && { waitsFor, pauses }),
     requestedBy,
     ...(one.resend && { resend: one.resend }),
   };

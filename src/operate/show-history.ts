@@ -13,6 +13,8 @@ import type { ShownBody } from "./show-entry.ts";
 import { comparable, showPayload } from "./shown-body.ts";
 import { emptyRangeText } from "./typed-input.ts";
 import type { EffectHistoryOutcome } from "../store/history/destination-history.ts";
+import { queueOf } from "../store/queue/queue-name.ts";
+import { keepsHistory } from "../store/queue/route-names.ts";
 import type { HistoryOutcome } from "../store/history/keep.ts";
 import type { TraceName } from "../store/explain/find-traces.ts";
 
@@ -185,18 +187,18 @@ export async function whyNoHistory(
   filter: HistoryFilter<string>,
 ): Promise<readonly [string, string]> {
   const { destination } = filter;
-  const keeps =
-    destination === undefined ? "A route keeps its messages" : "A destination keeps the effects that end";
-  const how = `${keeps} once you give it the option history, such as history: "30d".`;
+  const [keeps, enters] =
+    destination === undefined
+      ? ["A route keeps its messages", "A message enters the history when a route that keeps one handles it."]
+      : ["A destination keeps the effects that end", "An effect enters the history when it ends."];
+  const queue = queueOf(destination === undefined ? filter : { destination });
+  const how = (await keepsHistory(store, queue, filter.route))
+    ? enters
+    : `${keeps} once you give it the option history, such as history: "30d".`;
   const range = emptyRangeText(filter);
   if (range !== undefined) return [range, "Give an earlier start or a later end."];
   if ((await historySourcesOf(store, filter)).length > 0)
-    return (
-      (await unknownType(store, filter)) ?? [
-        "Nothing in the history matches.",
-        destination === undefined ? how : "An effect enters it when it ends.",
-      ]
-    );
+    return (await unknownType(store, filter)) ?? ["Nothing in the history matches.", how];
   if (destination !== undefined)
     return [`The destination ${showValue(destination)} has kept no effects.`, how];
   const name = filter.route ?? filter.consumer;

@@ -89,7 +89,7 @@ test("the command lists, pages and explains the history, and the console shows i
   );
   assert.match(
     (await inbox("history", "list", "--key", "x")).stderr,
-    /Nothing in the history matches.*history: "30d"/,
+    /Nothing in the history matches\. A message enters/,
   );
   for (const wrong of [
     ["--after", "17"],

@@ -25,6 +25,7 @@ import type { Advise } from "./with-module.ts";
 import type { EffectCause } from "../../operate/effect-causes.ts";
 import { pauseEnd, type HoldingPause } from "../../operate/holding-pauses.ts";
 import { effectName, labelsOf } from "../../operate/effect-name.ts";
+import { isPastLifetime } from "../../operate/past-lifetime.ts";
 
 const states: Readonly<Record<MessageState, string>> = {
   applied: "applied: the handler's changes are committed",
@@ -98,8 +99,9 @@ export function explanationLines(
 
 type Fact = readonly [string, Value];
 
-function stateLine({ state, pauses, resend }: Explanation): string {
+function stateLine({ state, pauses, resend, waiting }: Explanation): string {
   if (resend !== undefined) return `sent, and ${resendTexts[resend]}`;
+  if (isPastLifetime(waiting)) return `${state}, but its lifetime has ended, so no relay will send it`;
   return pauses === undefined || state === "failed"
     ? states[state]
     : `${state}: it waits for the end of a pause`;

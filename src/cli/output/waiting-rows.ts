@@ -1,6 +1,7 @@
 import type { PreviewedRow } from "../../operate/search-waiting.ts";
 import type { Io } from "../io.ts";
 import { age, printRows, queueName, withRoute, type Value } from "./table.ts";
+import { isPastLifetime } from "../../operate/past-lifetime.ts";
 
 /** Prints waiting messages and effects. The last column has the most room, so the payload gets it unless there are errors. */
 export function printWaiting(io: Io, rows: readonly PreviewedRow[], json: true | undefined): void {
@@ -8,7 +9,7 @@ export function printWaiting(io: Io, rows: readonly PreviewedRow[], json: true |
   const cells = (row: PreviewedRow): Record<string, Value> => ({
     state: row.state,
     waits: age(row.waitedMs),
-    due: row.rateLimited ? "rate limit" : row.dueAt,
+    due: isPastLifetime(row) ? "expired" : row.rateLimited ? "rate limit" : row.dueAt,
     attempts: row.attempts,
     queue: queueName(row),
     tenant: row.tenant || undefined,

@@ -39,6 +39,8 @@ export interface QuarantineRow {
   readonly error: string;
   /** The file and line of your code that threw the error. Only stored with `payloadKeys`: otherwise the log has it. */
   readonly errorPlace?: string | undefined;
+  /** Who gave up on the message, if that has put it in quarantine. */
+  readonly givenUpBy?: string | undefined;
   /** The same for errors that look alike. */
   readonly group: string;
   /** How many attempts failed. */

@@ -91,6 +91,16 @@ export async function routeValue(store: StoreCore, name: string | undefined): Pr
  */
 export const lacksHistory = "length(d.applied) <= 1200";
 
+/** A scan of a small table. */
+const keepsSql = `
+select true from inbox.declared_route d
+ where coalesce(d.consumer = $1::text, d.keeps_effects is null) and d.route = coalesce($2::text, d.route)
+   and coalesce(d.keeps_effects, not ${lacksHistory}) limit 1`;
+
+/** Whether the destination with this queue, or any route that matches, was last reported with the option `history`. */
+export const keepsHistory = async (store: StoreCore, queue?: string, route?: string): Promise<boolean> =>
+  (await query(store, keepsSql, [queue, route].map(comparable)).catch(noneIfForbidden)).length > 0;
+
 /** By primary key, in one order for all. A row keeps the last 100 digests, of 12 characters each. */
 const reportSql = `
 insert into inbox.declared_route as d (consumer, source, route, applied, history_ms, history_since, reported_at, turns_away, encrypts)
