@@ -33,6 +33,7 @@ import { entry } from "./entry.ts";
 import { decideGiveUp, giveUpPage } from "./give-up-page.ts";
 import { history } from "./history.ts";
 import { message } from "./message.ts";
+import { once, resultPage, type FormAnswer } from "./once.ts";
 import { overview } from "./overview.ts";
 import { documentOf, notice, type Page } from "./page.ts";
 import { problems } from "./problems.ts";
@@ -115,6 +116,17 @@ const pages: Readonly<Record<string, (visit: Visit) => Page | Promise<Page | str
   decisions,
 };
 
+const actions: Readonly<Record<string, (visit: Visit, form: URLSearchParams) => Promise<FormAnswer>>> = {
+  problems: decideCounted,
+  entries: decideCounted,
+  resend: decideResend,
+  cancel: decideCancel,
+  "cancel-matching": decideCancelMatching,
+  "give-up": decideGiveUp,
+  pause: decidePause,
+  try: decideTry,
+};
+
 /**
  * Pages on which people see how the inbox is doing, and decide about what could not be processed. Mount it in any framework that has
  * standard requests, or with `toNodeListener`. It holds no state, so you may also create one for each request. Throws `invalid-option`.
@@ -122,9 +134,9 @@ const pages: Readonly<Record<string, (visit: Visit) => Page | Promise<Page | str
  * @remarks
  * Without a framework, use `createServer(toNodeListener(pages))`. If `who` returns `undefined`, the request gets 401.
  *
- * If the console stops halfway through a decision about many entries, your running service finishes it. If a colleague has
- * decided about one of the counted entries meanwhile, the console retries none of them. A cancellation leaves the effects
- * that were requested after its preview. To resend tens of thousands of effects, use the command, because a proxy may give
+ * A form acts only on the items that its preview has shown, and only once. Of a very large set that has changed since, it may
+ * leave some, and says so. If the console stops halfway through a decision about many entries, your running service
+ * finishes it. To resend tens of thousands of effects, use the command, because a proxy may give
  * up on the page.
  *
  * The console asks before it counts more than 5,000 messages, or searches more than 200,000 ids. It searches the history for
@@ -263,15 +275,12 @@ function asNotice(error: unknown): Page {
 async function pageOf(visit: Visit, form: URLSearchParams | undefined): Promise<Page | string> {
   const { path } = visit;
   await readTypedQuery(visit);
+  if (form === undefined && visit.query.has("result")) return resultPage(visit);
   const id = /^entry\/(\d{1,19})$/.exec(path)?.[1];
-  if (id !== undefined) return form === undefined ? entry(visit, id) : decideEntry(visit, id, form);
-  if (form !== undefined && (path === "problems" || path === "entries")) return decideCounted(visit, form);
-  if (form !== undefined && path === "try") return decideTry(visit, form);
-  if (form !== undefined && path === "pause") return decidePause(visit, form);
-  if (form !== undefined && path === "cancel") return decideCancel(visit, form);
-  if (form !== undefined && path === "cancel-matching") return decideCancelMatching(visit, form);
-  if (form !== undefined && path === "give-up") return decideGiveUp(visit, form);
-  if (form !== undefined && path === "resend") return decideResend(visit, form);
+  if (id !== undefined)
+    return form === undefined ? entry(visit, id) : once(visit, form, () => decideEntry(visit, id, form));
+  if (form !== undefined && Object.hasOwn(actions, path))
+    return once(visit, form, () => actions[path]!(visit, form));
   const page = Object.hasOwn(pages, path) && form === undefined ? pages[path] : undefined;
   return page === undefined
     ? notice(404, "There is no such page", "The links above lead to all of them.")

@@ -1,7 +1,8 @@
 import { listQuarantine, type QuarantineGroup } from "../store/quarantine/list-quarantine.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 import { commandLine } from "./command-line.ts";
-import { decidePanel, type Refused } from "./decide-panel.ts";
+import { decidePanel } from "./decide-panel.ts";
+import type { Refused } from "./form.ts";
 import { exact, html, type Html } from "./html.ts";
 import { tenantLink } from "./message.ts";
 import { bar, empty, type Page } from "./page.ts";

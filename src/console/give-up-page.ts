@@ -1,11 +1,11 @@
-import { checkedDecider } from "../operate/decider.ts";
 import { carryOutGiveUp, givenUpLines, planGiveUp } from "../operate/give-up.ts";
 import { waitingGaps, type WaitingSearch } from "../operate/search-waiting.ts";
 import { commandLine, longCommand } from "./command-line.ts";
-import { exact, html, type Html } from "./html.ts";
+import { decisionForm, leftAloneNotes, readConfirmation, type Refused } from "./form.ts";
+import { html, type Html } from "./html.ts";
 import { messagePath, shownId } from "./message.ts";
-import { bar, facts, refusal, type Page } from "./page.ts";
-import { hiddenFields } from "./selection.ts";
+import type { FormAnswer } from "./once.ts";
+import { bar, facts, type Page } from "./page.ts";
 import { count, counted, short } from "./show.ts";
 import { table } from "./table.ts";
 import { link, type Query, type Visit } from "./visit.ts";
@@ -22,24 +22,29 @@ function filterIn(visit: Visit): { given: Query; search: WaitingSearch; flags: Q
 }
 
 /** The failed messages that match a filter, with the form that moves them to quarantine. */
-export async function giveUpPage(
-  visit: Visit,
-  refused?: { readonly alert: Html; readonly why: string },
-): Promise<Page> {
+export async function giveUpPage(visit: Visit, refused?: Refused): Promise<Page> {
   const { given, search, flags } = filterIn(visit);
-  const { preview, timedOut } = await planGiveUp(visit, search, { atMost: 0, withinMs: previewMs });
+  const { preview, shown, timedOut } = await planGiveUp(visit, search, {
+    atMost: mostInForm,
+    withinMs: previewMs,
+  });
   const { matched, examples } = preview;
   const messages = `${timedOut ? "at least " : ""}${counted(matched, "failed message")}`;
   const labels = Object.entries({ consumer: "Consumer", route: "Route", ...filterLabels });
-  const form = html`<form class="panel alone" method="post" action="${link(visit, "give-up", given)}">
-${hiddenFields({ matched: String(matched) })}
-<label>Reason, recorded with your name (${visit.me.name}) <input name="why" value="${exact(refused?.why ?? "")}" required maxlength="4096" autocomplete="off"></label>
-<label>To confirm, type ${matched} <input name="confirm" required inputmode="numeric" autocomplete="off"></label>
-<div class="row"><button class="main">Quarantine ${counted(matched, "message")}</button></div>
-${longCommand(commandLine(visit, ["waiting", "--give-up"], { ...flags, "at-most": String(matched), why: "…" }))}</form>`;
+  const form = (): Html =>
+    decisionForm(visit, {
+      action: link(visit, "give-up", given),
+      label: `Quarantine ${counted(matched, "message")}`,
+      shown: { items: shown, count: matched },
+      asksNumber: true,
+      command: commandLine(visit, ["waiting", "--give-up"], {
+        ...flags,
+        "at-most": String(matched),
+        why: "…",
+      }),
+      why: refused?.why,
+    });
   const tooMany = html`<div role="status"><p>Too much waits to do this here. Use the command, which counts first and then asks you.</p>${longCommand(commandLine(visit, ["waiting", "--give-up"], flags))}</div>`;
-  const decision =
-    visit.me.may === "decide" ? form : html`<p class="dim">You can read here, but not decide.</p>`;
   const title = matched === 0 && !timedOut ? "No failed message was found" : `Give up on ${messages}`;
   return {
     title,
@@ -49,42 +54,35 @@ ${facts(labels.map(([name, label]) => [label, given[name]] as const))}
 ${refused?.alert}${gapNotes(waitingGaps(preview))}
 ${table({
   heading: bar(`The first ${examples.length} of ${count(matched)}`),
-  columns: { Message: "", Key: "", Type: "", "Last error": "words" },
+  columns: { Message: "", Tenant: "", Key: "", Type: "", "Last error": "words" },
   rows: examples.map((row) => ({
     cells: [
       html`<a href="${messagePath(visit, { ...row, id: row.messageId })}">${shownId({ ...row, id: row.messageId }, 60)}</a>`,
-      ...[row.key, row.type].map((text) => short(text ?? "–", 60)),
+      ...[row.tenant || undefined, row.key, row.type].map((text) => short(text ?? "–", 60)),
       short(row.error ?? "–"),
     ],
   })),
 })}
-${timedOut || matched > mostInForm ? tooMany : matched > 0 && decision}`,
+${timedOut || matched > mostInForm ? tooMany : matched > 0 && form()}`,
   };
 }
 
-/** Carries the form out, unless more messages match than it has shown. */
-export async function decideGiveUp(visit: Visit, form: URLSearchParams): Promise<Page> {
-  const field = (name: string): string => form.get(name)?.trim() ?? "";
-  const [why, atMost] = [field("why"), Number(field("matched"))];
-  const refuse = async (text: string, status = 400): Promise<Page> => ({
-    ...(await giveUpPage(visit, { alert: refusal("Nothing was quarantined.", text), why })),
-    status,
-  });
-  if (why === "") return refuse("Write down the reason first.");
-  if (field("confirm").replaceAll(/\D/g, "") !== String(atMost))
-    return refuse("Type the number of messages to confirm.");
-  const { given, search } = filterIn(visit);
-  const plan = await planGiveUp(visit, search, { atMost });
-  const { matched } = plan.preview;
-  if (matched > atMost)
-    return refuse(`${count(matched)} match now, not ${count(atMost)}. The preview below is new.`, 409);
-  const result = await carryOutGiveUp(visit, plan, checkedDecider({ by: visit.me.name, why }));
-  const title = `Quarantined ${count(result.quarantined)} of ${counted(atMost, "message")}`;
-  const lines = givenUpLines({ ...result, changed: result.changed + atMost - matched });
+/** Quarantines the messages that the form's preview has shown, and that still fail. */
+export async function decideGiveUp(visit: Visit, form: URLSearchParams): Promise<FormAnswer> {
+  const preview = (refused: Refused): Promise<Page> => giveUpPage(visit, refused);
+  const confirmed = await readConfirmation(visit, form, { asksNumber: true, preview });
+  if ("body" in confirmed) return confirmed;
+  const plan = await planGiveUp(visit, filterIn(visit).search, {});
+  const shown = confirmed.shownOf(plan.shown);
+  const result = await carryOutGiveUp(visit, { ...plan, shown }, confirmed.decider);
+  const left = leftAloneNotes(confirmed.count, plan.shown.size, shown.size);
+  const { consumer } = plan.search;
   return {
-    title,
-    tab: "waiting",
-    body: html`<div class="title"><h1>${title}</h1>${gapNotes([...lines, ...waitingGaps(result)])}
-<p><a href="${link(visit, "problems", { consumer: search.consumer })}">Decide about them</a> · <a href="${link(visit, "waiting", given)}">What still waits</a></p></div>`,
+    heading: `Quarantined ${count(result.quarantined)} of ${counted(confirmed.count, "message")}`,
+    notes: [...givenUpLines(result), ...left, ...waitingGaps(result)],
+    links: {
+      "Decide about them": link(visit, "problems", { consumer }),
+      "What still waits": link(visit, "waiting", { consumer }),
+    },
   };
 }

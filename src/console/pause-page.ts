@@ -2,7 +2,8 @@ import { checkConsumer } from "../operate/pause-consumer.ts";
 import { findPart, otherPauses, turnAwayText } from "../operate/pause-part.ts";
 import { isSamePart, partName, partWords, type Pausable } from "../store/queue/part-pauses.ts";
 import { listPaused } from "../store/queue/pauses.ts";
-import { commandLine, longCommand } from "./command-line.ts";
+import { commandLine } from "./command-line.ts";
+import { decisionForm } from "./form.ts";
 import { pauseText } from "./headline.ts";
 import { html } from "./html.ts";
 import { notice, type Page } from "./page.ts";
@@ -28,7 +29,7 @@ function namedIn({ query }: Visit): string | Pausable {
 
 /** The form that pauses or resumes a consumer, a route or a destination. */
 export async function pausePage(visit: Visit): Promise<Page> {
-  const { store, admin, me } = visit;
+  const { store, admin } = visit;
   const named = namedIn(visit);
   const isWhole = typeof named === "string";
   if (isWhole) await checkConsumer(store, named);
@@ -36,22 +37,19 @@ export async function pausePage(visit: Visit): Promise<Page> {
   const pause = (await (isWhole ? listPaused(store) : admin.pausedParts())).find((one) =>
     isSamePart(one, part),
   );
-  const [kind, verb] = pause === undefined ? ["pause", "Pause"] : ["resume", "Resume"];
+  const [kind, verb] = pause === undefined ? (["pause", "Pause"] as const) : (["resume", "Resume"] as const);
   const title = `${verb} ${partName(part, String)}`;
   const what = whatHappens[isWhole ? "consumer" : part.route === undefined ? "destination" : "route"];
   const warning = await turnAwayText(store, part);
   const others = pause === undefined ? [] : await otherPauses(store, part);
-  const form = html`<form class="panel alone" method="post" action="${link(visit, "pause", { ...part })}">
-<label>Reason, recorded with your name (${me.name}) <input name="why" required maxlength="4096" autocomplete="off"></label>
-<div class="row"><button class="main" name="do" value="${kind}">${verb}</button></div>
-${longCommand(commandLine(visit, [kind, ...partWords(part)], { why: "…" }))}</form>`;
+  const command = commandLine(visit, [kind, ...partWords(part)], { why: "…" });
   return {
     title,
     tab: "",
     body: html`<div class="title"><h1>${title}</h1><p>${pause === undefined ? what : pauseText(pause)}</p>
 ${warning !== undefined && html`<p role="alert"><b>${warning}</b></p>`}
 ${others.length > 0 && html`<p>Also paused: ${others.join("; ")}. Each pause needs its own resume.</p>`}</div>
-${me.may === "decide" ? form : html`<p class="dim">You can read here, but not decide.</p>`}`,
+${decisionForm(visit, { action: link(visit, "pause", { ...part }), label: verb, kind, command })}`,
   };
 }
 

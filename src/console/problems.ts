@@ -4,14 +4,16 @@ import { openGroups } from "../store/quarantine/open-groups.ts";
 import { isRowId } from "../store/safe-text.ts";
 import { listFailing } from "../store/stuck/failing.ts";
 import { commandLine } from "./command-line.ts";
-import { decidePanel, type Refused, type Subject } from "./decide-panel.ts";
+import { decidePanel, type Subject } from "./decide-panel.ts";
 import { entryLink, queueLinks, routesOf } from "./entries.ts";
 import { failingTable } from "./failing.ts";
+import { leftAloneNotes, type Refused } from "./form.ts";
 import { html, type Html } from "./html.ts";
 import { bar, empty, type Page } from "./page.ts";
 import { clock, count, counted, mostCounted, problem, shape } from "./show.ts";
 import { table, type Row } from "./table.ts";
 import { link, queueIn, type Visit } from "./visit.ts";
+import { gapNotes } from "./waiting-filter.ts";
 
 const mostGroups = 200;
 
@@ -47,6 +49,7 @@ ${total > 0 && queueLinks(visit)}
 </div>
 ${refused?.alert}
 <div data-live="progress">${(await runningDecisions(visit)).map(progress)}</div>
+${gapNotes(leftAloneNotes(0, Number(query.get("others")), 0))}
 ${
   groups.length === 0
     ? html`<section>${causes}${empty("Nothing is in quarantine.", "What cannot be processed appears here, with the reason.")}</section>`
@@ -107,6 +110,6 @@ function progress({ by, kind, matched, done, skipped, finishedAt }: Decision): H
   const verb = kind === "discard" ? "discard" : "retry";
   if (finishedAt === undefined)
     return html`<p role="status">${by} decided to ${verb} ${counted(matched, "message")}: ${count(done)} done<progress value="${done}" max="${matched}" aria-label="Done"></progress></p>`;
-  const left = `${counted(skipped, "other")} stayed here: someone else was faster, or it was not possible.`;
+  const left = `${counted(skipped, "other")} did not change: someone else was faster, it was not possible, or they could not be told from entries that have changed.`;
   return html`<p role="status"><span class="is good"></span><b>${by} ${kind === "discard" ? "discarded" : "retried"} ${counted(done, "message")}.</b> ${skipped > 0 && left}</p>`;
 }

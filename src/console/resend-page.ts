@@ -1,16 +1,22 @@
 import { invalidOption } from "../errors.ts";
 import { showValue } from "../util/show-value.ts";
-import { checkedDecider } from "../operate/decider.ts";
 import { extendedLines, leftOutLines } from "../operate/resend-lines.ts";
-import { carryOutResend, planResend, type ResendFilter, type ResendPlan } from "../operate/resend.ts";
+import {
+  carryOutResend,
+  countToQueue,
+  planResend,
+  type ResendFilter,
+  type ResendPlan,
+} from "../operate/resend.ts";
 import { parseDuration } from "../util/duration.ts";
-import { commandLine, longCommand } from "./command-line.ts";
+import { commandLine } from "./command-line.ts";
 import { filterInput } from "./entries.ts";
+import { decisionForm, leftAloneNotes, readConfirmation, type Refused } from "./form.ts";
 import { historyTable } from "./history-table.ts";
 import { timeFields, timeOf } from "./history.ts";
-import { exact, html, type Html } from "./html.ts";
-import { tenantLink } from "./message.ts";
-import { bar, facts, notice, refusal, type Page } from "./page.ts";
+import { html, type Html } from "./html.ts";
+import type { FormAnswer } from "./once.ts";
+import { bar, facts, notice, type Page } from "./page.ts";
 import { hiddenFields } from "./selection.ts";
 import { count, counted } from "./show.ts";
 import { link, type Query, type Visit } from "./visit.ts";
@@ -56,15 +62,12 @@ const renewForm = (visit: Visit, given: Query): Html =>
   html`<form class="filter" action="${link(visit, "resend")}" aria-label="Send what expired">${hiddenFields(given)}${filterInput({ renew: "3d" }, ["renew", labels.renew])}<button>Send what expired…</button></form>`;
 
 /** The preview of a resend, with the form that confirms it. */
-export async function resendPage(
-  visit: Visit,
-  refused?: { readonly alert: Html; readonly why: string },
-): Promise<Page> {
+export async function resendPage(visit: Visit, refused?: Refused): Promise<Page> {
   const { admin, me, now, query } = visit;
   if (me.may !== "decide")
     return { ...notice(403, "Resend", "You can read here, but not decide."), tab: "history" };
   const given: Query = Object.fromEntries(query);
-  const { filter, preview, renewForMs, hasOwnEnd } = await planIn(visit, now);
+  const { filter, preview, renewForMs, hasOwnEnd, shown } = await planIn(visit, now);
   const { matched } = preview;
   const [outcome, verb] =
     renewForMs === undefined ? (["sent", "Resend"] as const) : (["expired", "Send"] as const);
@@ -73,12 +76,15 @@ export async function resendPage(
   const effects = counted(matched, outcome === "sent" ? "effect" : "expired effect");
   const until = renewForMs === undefined || hasOwnEnd ? filter.until.toISOString() : undefined;
   const flags = { ...given, since: filter.since?.toISOString(), until };
-  const form = html`<form class="panel alone" method="post" action="${link(visit, "resend", given)}">
-${hiddenFields({ matched: String(matched), at: now.toISOString() })}${facts(Object.entries(labels).map(([name, label]) => [label, given[name]] as const))}
-<label>Reason, recorded with your name (${me.name}) <input name="why" value="${exact(refused?.why ?? "")}" required maxlength="4096" autocomplete="off"></label>
-<label>To confirm, type ${matched} <input name="confirm" required inputmode="numeric" autocomplete="off"></label>
-<div class="row"><button class="main">${verb} ${effects}</button></div>
-${longCommand(commandLine(visit, ["history", "resend"], { ...flags, "at-most": String(matched), why: "…" }))}</form>`;
+  const form = decisionForm(visit, {
+    action: link(visit, "resend", given),
+    label: `${verb} ${effects}`,
+    shown: { items: shown, count: matched },
+    asksNumber: true,
+    about: facts(Object.entries(labels).map(([name, label]) => [label, given[name]] as const)),
+    command: commandLine(visit, ["history", "resend"], { ...flags, "at-most": String(matched), why: "…" }),
+    why: refused?.why,
+  });
   const title =
     matched > 0
       ? `${verb} ${effects} to ${filter.destination}`
@@ -88,7 +94,7 @@ ${longCommand(commandLine(visit, ["history", "resend"], { ...flags, "at-most": S
   return {
     title,
     tab: "history",
-    body: html`<div class="title"><h1>${title}</h1><p>A relay sends the same bytes${outcome === "sent" && " again"}, in each key's order. <a href="${link(visit, "history", { ...given, renew: undefined })}">Change the filter</a></p></div>
+    body: html`<div class="title"><h1>${title}</h1><p>A relay sends the same bytes${outcome === "sent" && " again"}, in each key's order. <a href="${link(visit, "history", { ...given, renew: undefined, outcome })}">Change the filter</a></p></div>
 ${refused?.alert}${gapNotes([...preview.warnings, ...leftOutLines(preview)])}
 ${hasExpired && renewForm(visit, given)}
 ${historyTable(visit, bar("The newest that match the filter"), rows)}
@@ -96,39 +102,23 @@ ${matched > 0 && form}`,
   };
 }
 
-/** Carries the form out, unless more effects match than it has shown. */
-export async function decideResend(visit: Visit, form: URLSearchParams): Promise<Page> {
-  const { admin, store, me } = visit;
-  const field = (name: string): string => form.get(name)?.trim() ?? "";
-  const [why, at, atMost] = [field("why"), timeOf(field("at") || undefined), Number(field("matched"))];
-  const refuse = async (text: string, status = 400): Promise<Page> => ({
-    ...(await resendPage(visit, { alert: refusal("Nothing was queued.", text), why })),
-    status,
-  });
-  if (at === undefined || !/^\d{1,9}$/.test(field("matched"))) return refuse("The form is incomplete.");
-  if (why === "") return refuse("Write down the reason first.");
-  if (field("confirm").replaceAll(/\D/g, "") !== String(atMost))
-    return refuse("Type the number of effects to confirm.");
-  const plan = await planIn(visit, at);
+/** Queues the effects that the form's preview has shown, unless they were sent again since. */
+export async function decideResend(visit: Visit, form: URLSearchParams): Promise<FormAnswer> {
+  const preview = (refused: Refused): Promise<Page> => resendPage(visit, refused);
+  const confirmed = await readConfirmation(visit, form, { asksNumber: true, preview });
+  if ("body" in confirmed) return confirmed;
+  const plan = await planIn(visit, confirmed.previewedAt);
+  const shown = confirmed.shownOf(plan.shown);
+  const result = await carryOutResend(visit.store, { ...plan, shown }, confirmed.decider);
   const { destination, tenant } = plan.filter;
-  // A reload sends the form again, and the same effects match as soon as the relay has sent them.
-  const other = (await admin.decisions(1_000)).find(
-    (one) => one.kind === "resend" && one.subject["destination"] === destination && one.at >= at,
-  );
-  if (other !== undefined)
-    return refuse(
-      `${other.by} has resent effects to this destination since your preview. The preview below is new.`,
-      409,
-    );
-  const { matched } = plan.preview;
-  if (matched > atMost)
-    return refuse(`${count(matched)} match now, not ${count(atMost)}. The preview below is new.`, 409);
-  const result = await carryOutResend(store, plan, checkedDecider({ by: me.name, why }));
-  const title = `Queued ${count(result.queued)} of ${counted(atMost, "effect")}`;
+  const left = leftAloneNotes(confirmed.count, plan.preview.matched, countToQueue(shown));
+  const next = `A relay sends them to ${destination}. Its rate limit and pauses apply.`;
   return {
-    title,
-    tab: "history",
-    body: html`<div class="title"><h1>${title}</h1><p>A relay sends them to ${destination}. Its rate limit and pauses apply.</p>${gapNotes([...extendedLines(result), ...leftOutLines(result)])}
-<p>${tenant && html`${tenantLink(visit, tenant)} · `}<a href="${link(visit, "waiting", { destination, tenant })}">What still waits</a> · <a href="${link(visit, "decisions")}">Decisions</a></p></div>`,
+    heading: `Queued ${count(result.queued)} of ${counted(confirmed.count, "effect")}`,
+    notes: [...(result.queued > 0 ? [next] : []), ...extendedLines(result), ...left, ...leftOutLines(result)],
+    links: {
+      ...(tenant && { "The tenant": link(visit, "tenant", { tenant }) }),
+      "What still waits": link(visit, "waiting", { destination, tenant }),
+    },
   };
 }

@@ -145,6 +145,7 @@ button.main { background: var(--ink); color: var(--page); border-color: var(--in
 .panel { background: var(--soft); border: 1px solid var(--line); border-radius: 8px; padding: 16px; display: grid; gap: 12px; }
 .routes { margin: 4px 0 0; padding-left: 20px; }
 .routes a { display: block; }
+.part { display: grid; gap: 12px; }
 .panel.alone { max-width: 30rem; }
 .row { display: flex; flex-wrap: wrap; gap: 8px 16px; align-items: center; }
 .filter { display: grid; grid-template-columns: repeat(auto-fit, minmax(9rem, 1fr)); gap: 8px 12px; align-items: end; }

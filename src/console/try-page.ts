@@ -1,5 +1,6 @@
 import { checkedDecider } from "../operate/decider.ts";
 import { tryDestinationNow } from "../store/workers/report.ts";
+import { decisionForm } from "./form.ts";
 import { html } from "./html.ts";
 import { notice, type Page } from "./page.ts";
 import { short } from "./show.ts";
@@ -17,21 +18,18 @@ const noRelay = (destination: string): Page =>
 
 /** The form that ends the pause of a destination. */
 export function tryPage(visit: Visit): Page {
-  const { query, queues, me } = visit;
+  const { query, queues } = visit;
   const destination = query.get("destination") ?? "";
   const tenant = query.get("tenant") || undefined;
   const queue = queues.find((row) => row.destination === destination);
   if (queue === undefined || (queue.workers === 0 && queue.pausedForMs === undefined))
     return noRelay(destination);
-  const form = html`<form class="panel alone" method="post" action="${link(visit, "try", { destination, tenant })}">
-<label>Reason, recorded with your name (${me.name}) <input name="why" required maxlength="4096" autocomplete="off"></label>
-<div class="row"><button class="main">Try now</button></div></form>`;
   return {
     title: `Try ${destination}`,
     tab: "",
     body: html`<div class="title"><h1>Try ${destination} now${tenant && ` for ${short(tenant, 60)}`}</h1><p>${whatHappens}</p>
 ${!tenant && queue.error !== undefined && html`<p class="dim">Last error: <code>${short(queue.error, 500)}</code></p>`}</div>
-${me.may === "decide" ? form : html`<p class="dim">You can read here, but not decide.</p>`}`,
+${decisionForm(visit, { action: link(visit, "try", { destination, tenant }), label: "Try now" })}`,
   };
 }
 

@@ -13,10 +13,11 @@ const typedFields = {
   producer: "Producer",
 } as const;
 
-/** The labels of all fields of the filter. The form shows the last two only if the address has them. */
+/** The labels of all fields of the filter. The form shows the last three only if the address has them. */
 export const filterLabels = {
   ...typedFields,
   ...timeFields,
+  id: "Id",
   state: "State",
   code: "Code",
 } as const;
@@ -29,7 +30,8 @@ export function waitingFilterIn({ query }: Visit): { given: Query; search: Waiti
   );
   const [since, until] = [timeOf(given["since"]), timeOf(given["until"])];
   const flags = { ...given, since: since?.toISOString(), until: until?.toISOString() };
-  return { given, search: { ...given, since, until }, flags };
+  const { id: messageId, ...named } = given;
+  return { given, search: { ...named, messageId, since, until }, flags };
 }
 
 /** The form that filters what waits in one place. */

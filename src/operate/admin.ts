@@ -1,7 +1,7 @@
 import { InboxError } from "../errors.ts";
 import { createIdentityDigest } from "../message/identity.ts";
-import { alreadyDecided, carryOut, decide, decideMany, entryMissing } from "../store/quarantine/decide.ts";
-import { findDecision, listDecisions, noteProgress, type Decider } from "../store/quarantine/decision.ts";
+import { alreadyDecided, decide, decideMany, entryMissing } from "../store/quarantine/decide.ts";
+import { listDecisions, noteProgress, type Decider } from "../store/quarantine/decision.ts";
 import { findEntry, type QuarantineEntry } from "../store/quarantine/find-entry.ts";
 import { countQuarantine, groupQuarantine, listQuarantine } from "../store/quarantine/list-quarantine.ts";
 import { mayHaveArrived } from "../store/quarantine/may-have-arrived.ts";
@@ -29,6 +29,7 @@ import { pageFields, quarantineFields, queueFields, waitingFields } from "./admi
 import { cancelOrStop } from "./cancel-effect.ts";
 import { cancelMatching } from "./cancel-matching.ts";
 import { checkedDecider } from "./decider.ts";
+import { finishDecision } from "./finish-decision.ts";
 import { eraseMatching } from "./erase-matching.ts";
 import { explain } from "./explain.ts";
 import { find } from "./find.ts";
@@ -166,15 +167,8 @@ export function adminWith(
     },
     async decideMany(kind, filter, { expected, ...decider }, options = {}) {
       checkOptions("decideMany: ", options, { onProgress: aFunction, signal: anything });
-      const { onProgress, signal } = options;
       const [chosen, who] = [checkedFilter(filter), checkedDecider(decider)];
-      if (kind === "retry") await refuseRetryOfRepaired(store, chosen);
-      const { id } = await decideMany(store, kind, chosen, who, expected);
-      for (let finished = false; !finished && signal?.aborted !== true;) {
-        finished = await carryOut(store, id);
-        onProgress?.(await findDecision(store, id));
-      }
-      return findDecision(store, id);
+      return finishDecision(store, await decideMany(store, kind, chosen, { ...who, expected }), options);
     },
     async repair(id, changes, decider) {
       const checked = checkedDecider(decider);

@@ -4,7 +4,6 @@ import { cancelFound, lockEffects, unpackUpTo, type FoundEffect } from "../store
 import type { CancelAnswer } from "../store/effects/cancel.ts";
 import { amendDecisionIn, insertDecision, type Decider } from "../store/quarantine/decision.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
-import type { StoredRow } from "../store/queue/scan-waiting.ts";
 import { atMostIn, limitFields, tooMany } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
 import {
@@ -14,7 +13,8 @@ import {
   type CancelPreview,
   type CancelSearch,
 } from "./plan-cancel.ts";
-import { textJudge, type Reader } from "./search-waiting.ts";
+import type { Reader } from "./search-waiting.ts";
+import { shownItem } from "./shown-set.ts";
 
 /** The limit of a cancellation by a filter. */
 export interface CancelMatchingOptions {
@@ -26,7 +26,7 @@ export interface CancelMatchingOptions {
 
 /** What `cancelMatching` has done. */
 export interface CancelledMatching extends CancelPreview {
-  /** How many effects got each answer of `cancel`. `changed`: replaced since the search, and no longer matching. All are 0 in a dry run. */
+  /** How many effects got each answer of `cancel`. `changed`: replaced or repaired since the search, and left as they are. All are 0 in a dry run. */
   readonly answers: Readonly<Record<CancelAnswer | "changed", number>>;
   /** The ids of the first 1,000 effects with the answer `may-have-been-sent`. */
   readonly mayHaveBeenSent: readonly string[];
@@ -45,7 +45,7 @@ const answerTexts: Readonly<Record<keyof Answers, readonly [name: string, meanin
   ],
   "already-sent": ["Already sent", "The destination has confirmed them. A resend of them is stopped."],
   unknown: ["Unknown", "They were deleted meanwhile."],
-  changed: ["Changed", "They were replaced meanwhile and no longer match, so they are not cancelled."],
+  changed: ["Changed", "They were replaced or repaired meanwhile, so they are not cancelled."],
 };
 
 const noAnswers: Answers = {
@@ -69,15 +69,13 @@ export function cancelResult(
 /** Cancels what a search has found. Each part commits together with the decision's counts, and a second run finds what a killed run has left. */
 export async function carryOutCancel(
   reader: Reader,
-  { search, preview, parts }: CancelPlan,
+  { search, preview, parts, shown }: CancelPlan,
   { onProgress, ...decider }: Decider & { readonly onProgress?: (done: number) => void },
 ): Promise<CancelledMatching> {
   const queue = destinationQueue(search.destination);
-  const subject = { ...search, text: search.text && "(not stored)", matched: preview.matched, cancelled: 0 };
-  const judge = textJudge(reader, search.text);
-  // A replacement changes the body and the type. A new state or error does not make a wrong effect right.
-  const stillMatches = async (row: StoredRow): Promise<boolean> =>
-    (search.type ?? row.type) === row.type && (await judge(row)) === "found";
+  const subject = { ...search, text: search.text && "(not stored)", matched: shown.size, cancelled: 0 };
+  const isShown = (position: string, revision: string | null | undefined): boolean =>
+    shown.has(shownItem(position, revision ?? undefined));
   const doubtful: string[] = [];
   let done: { readonly decision?: string; readonly answers: Answers } = { answers: noAnswers };
 
@@ -90,7 +88,8 @@ export async function carryOutCancel(
       for (const effect of part) {
         const row = locked.get(effect[0]);
         if (row === undefined && part.length > 1) skipped.push(effect);
-        else if (row === undefined || (await stillMatches(row))) chosen.push(effect);
+        // A new state or error does not make a wrong effect right. A replacement may.
+        else if (row === undefined || isShown(row.position, row.revision)) chosen.push(effect);
       }
       const answered = await cancelFound(tx, { queue, by: decider.by }, chosen);
       const answers = { ...done.answers };
@@ -114,8 +113,11 @@ export async function carryOutCancel(
 
   const effectsIn = (part: string): readonly FoundEffect[] => JSON.parse(part) as FoundEffect[];
   const skipped: string[] = [];
-  if (parts.length > 0) await unpackUpTo(reader.store, queue, effectsIn(parts.at(-1)!).at(-1)![0]);
-  for (const part of parts) skipped.push(JSON.stringify(await cancelPart(effectsIn(part))));
+  if (shown.size > 0) await unpackUpTo(reader.store, queue, effectsIn(parts.at(-1)!).at(-1)![0]);
+  for (const part of parts) {
+    const effects = effectsIn(part).filter(([position, , , revision]) => isShown(position, revision));
+    if (effects.length > 0) skipped.push(JSON.stringify(await cancelPart(effects)));
+  }
   // Last, because a relay would send the others while this waits.
   for (const part of skipped) for (const effect of effectsIn(part)) await cancelPart([effect]);
   return cancelResult(preview, done.answers, doubtful);

@@ -17,6 +17,7 @@ import {
   type Reader,
   type WaitingSearch,
 } from "./search-waiting.ts";
+import { ordersOf, shownItem, type ShownSet } from "./shown-set.ts";
 
 /** The limit of `giveUp`. */
 export interface GiveUpOptions {
@@ -47,7 +48,7 @@ export interface GiveUpPlan {
   readonly search: WaitingSearch;
   readonly preview: GivenUp;
   /** At most `atMost` of the matches. Do not carry out a plan that has more matches. */
-  readonly positions: readonly string[];
+  readonly shown: ShownSet;
   /** If true, more may match. */
   readonly timedOut: boolean;
 }
@@ -66,7 +67,7 @@ export async function planGiveUp(
   const deadline = performance.now() + withinMs;
   const judge = textJudge(reader, search.text);
   const unsearched = { keyMissing: 0, damaged: 0, redacted: 0, notText: 0 };
-  const [first, positions] = [[] as PreviewedRow[], [] as string[]];
+  const [first, shown] = [[] as PreviewedRow[], new Set<bigint>()];
   let [matched, timedOut] = [0, false];
   for await (const { rows, next } of scanWaiting(reader.store, search, { onlyFailed: true })) {
     for (const row of rows) {
@@ -80,28 +81,28 @@ export async function planGiveUp(
       if (verdict !== "found" && verdict !== "absent") unsearched[verdict]++;
       if (verdict !== "found") continue;
       if (first.length < 10) first.push(await previewed(reader, row));
-      if (++matched <= atMost) positions.push(row.position);
+      if (++matched <= atMost) shown.add(shownItem(row.position));
     }
     timedOut = next !== undefined && performance.now() > deadline;
     if (timedOut) break;
   }
   const examples = await openWaiting(reader.store, first);
   const preview = { matched, examples, unsearched, quarantined: 0, changed: 0, running: 0 };
-  return { search, preview, positions, timedOut };
+  return { search, preview, shown, timedOut };
 }
 
 /** Quarantines what a search has found, as one decision. Each message commits by itself, and a second run finds what a killed run has left. */
 export async function carryOutGiveUp(
   { store }: Reader,
-  { search, preview, positions }: GiveUpPlan,
+  { search, preview, shown }: GiveUpPlan,
   { onProgress, ...decider }: Decider & { readonly onProgress?: (done: number) => void },
 ): Promise<GivenUp> {
-  if (positions.length === 0) return preview;
+  if (shown.size === 0) return preview;
   // The text may be personal data.
   const subject = {
     ...search,
     text: search.text && "(not stored)",
-    matched: preview.matched,
+    matched: shown.size,
     quarantined: 0,
   };
   const decision = await transaction(store, (tx) =>
@@ -118,7 +119,7 @@ export async function carryOutGiveUp(
     }
     return running;
   }
-  let left = await tryEach(positions);
+  let left = await tryEach(ordersOf(shown));
   for (const end = performance.now() + runningMs; left.length > 0 && performance.now() < end;)
     left = await sleep(100, left).then(tryEach);
   if (counts.changed > 0) await amendDecision(store, decision, counts);

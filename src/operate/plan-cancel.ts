@@ -13,6 +13,7 @@ import {
   type Reader,
   type WaitingSearch,
 } from "./search-waiting.ts";
+import { shownItem, type ShownSet } from "./shown-set.ts";
 
 /** Which waiting effects to cancel. Everything that is given must match. */
 export interface CancelSearch extends Omit<WaitingSearch, "consumer" | "route" | "destination"> {
@@ -40,6 +41,8 @@ export interface CancelPlan {
   readonly preview: CancelPreview;
   /** For each transaction, its `FoundEffect`s as JSON. That takes about 80 bytes for each effect. */
   readonly parts: readonly string[];
+  /** Those of them that may be cancelled. */
+  readonly shown: ShownSet;
   /** If true, more may match. */
   readonly timedOut: boolean;
 }
@@ -68,6 +71,7 @@ export async function planCancel(
   const counts = { matched: 0, quarantined: 0 };
   const unsearched = { keyMissing: 0, damaged: 0, redacted: 0, notText: 0 };
   const [examples, parts, part] = [[] as PreviewedRow[], [] as string[], [] as FoundEffect[]];
+  const shown = new Set<bigint>();
   let [bytes, timedOut] = [0, false];
   for await (const { rows, next } of scanWaiting(reader.store, search, { quarantined: true })) {
     for (const row of rows) {
@@ -79,7 +83,8 @@ export async function planCancel(
       if (examples.length < 10) examples.push(await previewed(reader, row));
       if (counts.matched > atMost) continue;
       bytes = (part.length === 0 ? 0 : bytes) + row.payloadBytes;
-      part.push([row.position, row.digest, row.messageId]);
+      part.push([row.position, row.digest, row.messageId, row.revision ?? null]);
+      shown.add(shownItem(row.position, row.revision));
       if (part.length === partSize || bytes > partBytes) parts.push(JSON.stringify(part.splice(0)));
     }
     timedOut = next !== undefined && performance.now() > deadline;
@@ -93,7 +98,7 @@ export async function planCancel(
       `Several producers have requested the matches: ${quoted([...producers])}. The effects of all of them will be cancelled. If you mean only one, filter by that producer.`,
   ].filter((warning) => warning !== false);
   const preview = { ...counts, examples: await openWaiting(reader.store, examples), unsearched, warnings };
-  return { search, preview, parts, timedOut };
+  return { search, preview, parts, shown, timedOut };
 }
 
 /** What a preview shows if only the destination is given. */

@@ -9,8 +9,7 @@ const reasons = {
 } satisfies Record<keyof ResendPreview["leftOut"], string>;
 
 const unsentReasons = {
-  expired:
-    "They expired before the destination confirmed them. To send them with a new lifetime, use --renew.",
+  expired: "They expired before the destination confirmed them.",
   discarded: "They were discarded.",
   cancelled: "They were cancelled.",
 } satisfies Record<keyof Unsent, string>;
@@ -20,10 +19,10 @@ const linesOf = (texts: Record<string, string>, counts: Readonly<Record<string, 
     counts[reason] ? `Effects left out: ${counts[reason].toLocaleString("en-US")}. ${text}` : [],
   );
 
-/** Says how many effects a resend leaves out, and why. */
-export const leftOutLines = ({ leftOut, unsent }: ResendPreview): readonly string[] => [
+/** Says how many effects a resend leaves out, and why. `howToRenew` follows the line about those that expired unsent. */
+export const leftOutLines = ({ leftOut, unsent }: ResendPreview, howToRenew = ""): readonly string[] => [
   ...linesOf(reasons, leftOut),
-  ...linesOf(unsentReasons, unsent),
+  ...linesOf({ ...unsentReasons, expired: `${unsentReasons.expired} ${howToRenew}`.trim() }, unsent),
 ];
 
 /** Says what a renewal has done beyond its count. */

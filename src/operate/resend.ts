@@ -1,4 +1,4 @@
-import { InboxError, invalidOption } from "../errors.ts";
+import { invalidOption } from "../errors.ts";
 import { showValue } from "../util/show-value.ts";
 import {
   aFunction,
@@ -17,13 +17,19 @@ import {
 import { scanHistory } from "../store/history/find-history.ts";
 import type { HistoryRow } from "../store/history/history-row.ts";
 import { renewEffects, resendEffects, type ResendAnswer } from "../store/history/resend-effects.ts";
-import { amendDecisionIn, insertDecision, type Decider } from "../store/quarantine/decision.ts";
-import { extendLifetimes } from "../store/queue/lifetimes.ts";
+import {
+  amendDecision,
+  amendDecisionIn,
+  insertDecision,
+  type Decider,
+} from "../store/quarantine/decision.ts";
+import { endingSoon, extendLifetimes } from "../store/queue/lifetimes.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { databaseTime } from "../store/replay/find-records.ts";
 import { atMostIn, limitFields, messageFields, queueFields, timeFields, tooMany } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
 import { retryAll } from "./retry-matching.ts";
+import { ordersOf, shownItem, type ShownSet } from "./shown-set.ts";
 import { countGivenUp, expiredEffects, type EndedFilter, type Unsent } from "./unsent-effects.ts";
 
 /** Which sent effects of a destination's history to send again. Everything that is given must match. */
@@ -118,7 +124,11 @@ export interface ResendPlan {
   readonly preview: ResendPreview;
   /** When the count began, by the database's clock. */
   readonly countedAt: Date;
+  /** The effects that may be queued. Those that only get the new lifetime are in it too, as negative numbers. */
+  readonly shown: ShownSet;
 }
+
+type Search = Omit<ResendPlan, "preview" | "shown">;
 
 const filterRules: OptionRules<ResendFilter> = {
   ...queueFields,
@@ -141,8 +151,8 @@ const risksOfRenewal = [
   "They go before the effects of their key that still wait, but after those that a relay has sent or taken meanwhile.",
 ];
 
-const othersLiveOn =
-  "The matching effects that have not expired yet get at least the same lifetime, so that none expires behind these.";
+const othersLiveOn = (count: number): string =>
+  `Matching effects that have not expired yet: ${count.toLocaleString("en-US")}. They get the same lifetime, so that none expires behind these.`;
 
 const partSize = 500;
 
@@ -153,9 +163,6 @@ const noAnswers = (): Record<ResendAnswer, number> => ({
   expired: 0,
   reused: 0,
 });
-
-const countQueued = (answers: readonly ResendAnswer[]): number =>
-  answers.filter((answer) => answer === "queued").length;
 
 /** Yields the sent effects in parts, oldest first. A relay sends the effects of a key one after another, so that is each key's order. */
 async function* sentEffects(
@@ -170,33 +177,47 @@ async function* sentEffects(
   for await (const { entries } of steps) if (entries.length > 0) yield entries.map(({ row }) => row);
 }
 
-type Part = (tx: Connection) => Promise<readonly ResendAnswer[]>;
-
-/** Yields the work for each transaction of a resend. */
-async function* partsOf(
-  store: StoreCore,
-  plan: Omit<ResendPlan, "preview">,
-  isDryRun: boolean,
-): AsyncGenerator<Part> {
-  const { filter, countedAt, renewForMs } = plan;
-  const { destination, until } = filter;
-  if (renewForMs === undefined)
-    for await (const rows of sentEffects(store, filter))
-      yield (tx) => resendEffects(tx, rows, { destination, countedAt, isDryRun });
-  else
-    for await (const effects of expiredEffects(store, filter))
-      yield (tx) =>
-        renewEffects(tx, effects, { destination, until, lifetimeMs: isDryRun ? undefined : renewForMs });
+/** The work for one transaction. `run` resolves with an answer for each item. */
+interface Part {
+  readonly items: readonly bigint[];
+  run(tx: Connection): Promise<readonly (ResendAnswer | "later")[]>;
 }
 
-async function countAnswers(
+/** Yields the parts that queue the `shown` effects. Without that set, the parts have all effects that match, and only answer. */
+async function* partsOf(store: StoreCore, search: Search, shown?: ShownSet): AsyncGenerator<Part> {
+  const { filter, countedAt, renewForMs } = search;
+  const { destination, until } = filter;
+  const isDryRun = shown === undefined;
+  function chosen<Row>(all: readonly Row[], itemOf: (row: Row) => bigint): [Row[], bigint[]] {
+    const rows = all.filter((row) => isDryRun || shown.has(itemOf(row)));
+    return [rows, rows.map(itemOf)];
+  }
+  if (renewForMs === undefined)
+    for await (const all of sentEffects(store, filter)) {
+      const [rows, items] = chosen(all, ({ handledAt, digest }) => shownItem(handledAt.getTime(), digest));
+      yield { items, run: (tx) => resendEffects(tx, rows, { destination, countedAt, isDryRun }) };
+    }
+  else
+    for await (const all of expiredEffects(store, filter)) {
+      // It is the same item whether it still waits or has entered the history.
+      const [rows, items] = chosen(all, ({ digest }) => shownItem(0, digest));
+      const lifetimeMs = isDryRun ? undefined : renewForMs;
+      yield { items, run: (tx) => renewEffects(tx, rows, { destination, until, lifetimeMs }) };
+    }
+}
+
+/** Counts the answers of a dry run, and collects the effects that can be queued. */
+async function survey(
   store: StoreCore,
-  plan: Omit<ResendPlan, "preview">,
-): Promise<Record<ResendAnswer, number>> {
-  const counts = noAnswers();
-  for await (const part of partsOf(store, plan, true))
-    for (const answer of await transaction(store, part)) counts[answer]++;
-  return counts;
+  search: Search,
+): Promise<[Record<ResendAnswer, number>, Set<bigint>]> {
+  const [counts, shown] = [noAnswers(), new Set<bigint>()];
+  for await (const part of partsOf(store, search))
+    for (const [at, answer] of (await transaction(store, part.run)).entries()) {
+      if (answer !== "later") counts[answer]++;
+      if (answer === "queued") shown.add(part.items[at]!);
+    }
+  return [counts, shown];
 }
 
 /** Counts what a resend would queue. Rejects with `invalid-option` for a wrong filter, or a destination without a history. */
@@ -214,18 +235,20 @@ export async function planResend(
     throw invalidOption(
       `The destination ${showValue(destination)} has no history. It keeps its effects once you give it the option history, such as history: "30d".`,
     );
-  const countedAt = await databaseTime(store);
-  const now = Math.min(countedAt.getTime() + 1, previewedAt?.getTime() ?? Infinity);
+  const countedAt = previewedAt ?? (await databaseTime(store));
+  const now = countedAt.getTime() + 1;
   const hasOwnEnd = given.until !== undefined && given.until.getTime() < now;
   const filter = { ...given, until: new Date(Math.min(now, given.until?.getTime() ?? now)) };
   const plan = { filter, countedAt, renewForMs, hasOwnEnd };
-  const { queued: matched, ...leftOut } = await countAnswers(store, plan);
+  const [{ queued: matched, ...leftOut }, shown] = await survey(store, plan);
   const isRenewal = renewForMs !== undefined;
-  const { queued, erased } = isRenewal ? noAnswers() : await countAnswers(store, { ...plan, renewForMs: 1 });
+  const alive = isRenewal && !hasOwnEnd ? await endingSoon(store, filter, renewForMs) : [];
+  for (const position of alive) shown.add(shownItem(`-${position}`));
+  const [{ queued, erased }] = isRenewal ? [noAnswers()] : await survey(store, { ...plan, renewForMs: 1 });
   const unsent = { expired: queued + erased, ...(await countGivenUp(store, filter)) };
   const warnings = [
     ...(isRenewal ? risksOfRenewal : risks),
-    ...(isRenewal && !hasOwnEnd ? [othersLiveOn] : []),
+    ...(alive.length > 0 ? [othersLiveOn(alive.length)] : []),
     ...histories.flatMap((history) => gapsOf(history, filter)),
   ];
   for (const other of all.filter((one) => !histories.includes(one)))
@@ -236,7 +259,7 @@ export async function planResend(
     warnings.push(
       "An earlier resend is still waiting. These effects are sent after it, even if they are older.",
     );
-  return { ...plan, preview: { matched, leftOut, unsent, warnings } };
+  return { ...plan, shown, preview: { matched, leftOut, unsent, warnings } };
 }
 
 function checkFilter(filter: ResendFilter): void {
@@ -266,56 +289,30 @@ function gapsOf(
   return gaps;
 }
 
-interface Run extends Pick<ResendOptions, "onProgress"> {
-  readonly decision: string;
-}
-
-type Done = Pick<Resent, "queued" | "leftOut" | "extended">;
-
-/** Queues at most as many effects as the plan has counted. Each part commits together with the decision's count. */
-async function queueCounted(
+/** Queues the effects of the plan. Each part commits together with the decision's count. */
+async function queueShown(
   store: StoreCore,
   plan: ResendPlan,
-  { decision, onProgress }: Run,
-): Promise<Done> {
-  const { matched } = plan.preview;
-  const counts = noAnswers();
-  for await (const part of partsOf(store, plan, false)) {
+  { decision, onProgress }: Pick<ResendOptions, "onProgress"> & { readonly decision: string },
+): Promise<Pick<Resent, "queued" | "leftOut">> {
+  const counts = { queued: 0, ...plan.preview.leftOut };
+  for await (const part of partsOf(store, plan, plan.shown)) {
+    if (part.items.length === 0) continue;
     const answers = await transaction(store, async (tx) => {
-      const all = await part(tx);
-      const queued = counts.queued + countQueued(all);
-      if (queued > matched)
-        throw new InboxError(
-          "count-changed",
-          `More than the ${matched} counted effects can be sent again by now, so the resend has stopped after ${counts.queued}.`,
-        );
+      const all = await part.run(tx);
+      const queued = counts.queued + all.filter((answer) => answer === "queued").length;
       await amendDecisionIn(tx, decision, { queued });
       return all;
     });
-    for (const answer of answers) counts[answer]++;
-    onProgress?.(counts.queued, matched);
+    for (const answer of answers) counts[answer === "later" ? "reused" : answer]++;
+    onProgress?.(counts.queued, plan.preview.matched);
   }
   const { queued, ...leftOut } = counts;
   return { queued, leftOut };
 }
 
-/** Renews the counted effects, and also the matching ones that were alive at the count, so that none expires behind them. */
-async function renewWithOthers(
-  store: StoreCore,
-  plan: ResendPlan,
-  { lifetimeMs, ...run }: Run & { readonly lifetimeMs: number },
-): Promise<Done> {
-  const { filter } = plan;
-  // This comes first, so that a relay does not end them meanwhile.
-  let extended = await extendLifetimes(store, filter, lifetimeMs);
-  const done = await queueCounted(store, plan, run);
-  // A relay has ended these since the count. They come last, because they are later in their keys.
-  const meanwhile = { ...filter, since: filter.until, until: await databaseTime(store) };
-  for await (const part of partsOf(store, { ...plan, filter: meanwhile }, false))
-    extended += countQueued(await transaction(store, part));
-  await transaction(store, (tx) => amendDecisionIn(tx, run.decision, { extended }));
-  return { ...done, extended };
-}
+/** How many effects of a plan's set are to be queued. */
+export const countToQueue = (shown: ShownSet): number => [...shown].filter((item) => item >= 0n).length;
 
 /** Records the decision, and carries out the plan. */
 export async function carryOutResend(
@@ -323,9 +320,9 @@ export async function carryOutResend(
   plan: ResendPlan,
   { onProgress, ...decider }: Decider & Pick<ResendOptions, "onProgress">,
 ): Promise<Resent> {
-  const { filter, preview, renewForMs, hasOwnEnd } = plan;
+  const { filter, preview, renewForMs, hasOwnEnd, shown } = plan;
   const { destination, tenant } = filter;
-  const { matched } = preview;
+  const matched = countToQueue(shown);
   if (matched === 0) return { ...preview, queued: 0, decision: undefined };
   const decided = {
     kind: "resend",
@@ -333,10 +330,15 @@ export async function carryOutResend(
     subject: { ...filter, renewForMs, matched, queued: 0 },
   };
   const decision = await transaction(store, (tx) => insertDecision(tx, decider, decided));
-  const done =
-    renewForMs === undefined || hasOwnEnd
-      ? await queueCounted(store, plan, { decision, onProgress })
-      : await renewWithOthers(store, plan, { decision, onProgress, lifetimeMs: renewForMs });
+  const alive = ordersOf(shown).flatMap((order) => (order.startsWith("-") ? order.slice(1) : []));
+  // This comes first, so that a relay does not end them meanwhile.
+  const extended =
+    renewForMs === undefined || hasOwnEnd ? undefined : await extendLifetimes(store, alive, renewForMs);
+  if (extended !== undefined) await amendDecision(store, decision, { extended });
+  const done = {
+    ...(await queueShown(store, plan, { decision, onProgress })),
+    ...(extended !== undefined && { extended }),
+  };
   // Otherwise new effects could expire in the tenant's backoff.
   if (renewForMs !== undefined && tenant) await retryAll(store, { destination, tenant }, decider);
   return { ...preview, ...done, decision };

@@ -123,6 +123,7 @@ export async function previewed(reader: Reader, stored: StoredRow): Promise<Prev
   const {
     digest: _digest,
     isQuarantined: _is,
+    revision: _revision,
     headers: _headers,
     payloadHex: _hex,
     keyId: _key,

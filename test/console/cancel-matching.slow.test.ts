@@ -40,19 +40,20 @@ test("the form cancels no more than it has shown, and a reader can only look", a
     assert.doesNotMatch(text, /Cancel all|method="post"/);
   }
   assert.match((await reader.get(path)).text, /Destination<\/dt><dd>there<[^]*Contains<\/dt><dd>owe NaN</);
-  const { get, post } = desk(place);
-  const at = /name="at" value="([^"]+)"/.exec((await get(path)).text)![1]!;
-  const form = { at, matched: "3", confirm: "3", why: "a bug" };
-  assert.equal((await reader.post(path, form)).status, 403);
-  for (const fault of [{ why: " " }, { confirm: "4" }, { at: "" }])
-    assert.equal((await post(path, { ...form, ...fault })).status, 400);
-  assert.equal((await post(path, { ...form, matched: "2", confirm: "2" })).status, 409);
+  const confirm = await desk(place).preview(path);
+  const form = { confirm: "3", why: "a bug" };
+  assert.equal((await reader.post(path, { ...confirm.fields, ...form })).status, 403);
+  for (const fault of [{ why: " " }, { confirm: "4" }, { shown: "" }, { shown: "3.0.damaged" }])
+    assert.equal((await confirm({ ...form, ...fault })).status, 400);
   await place.commit((tx) => place.outbox.send(tx, mail(4)));
   await createAdmin({ store }).cancel(
     { destination: "there", producer: "orders", id: mail(1).id },
     { by: "bob", why: "wrong" },
   );
-  assert.match((await post(path, form)).text, /Cancelled 2 of 3 effects[^]*No longer found: 1/);
+  assert.match(
+    (await confirm(form)).text,
+    /Cancelled 2 of 3 effects[^]*Left from the preview: 1[^]*match now: 1/,
+  );
   assert.deepEqual(await place.waiting(), [mail(0).id, mail(4).id]);
 });
 

@@ -1,7 +1,7 @@
+import assert from "node:assert/strict";
 import { inboxConsole, type ConsoleOptions } from "../../src/console.ts";
 import type { Store } from "../../src/store/store.ts";
 import { keepLog } from "../support/log.ts";
-import { until } from "../support/wait.ts";
 import { hiding } from "../support/hiding.ts";
 import type { Hidden } from "../../src/message/hidden.ts";
 
@@ -34,26 +34,43 @@ export function desk(
       location: response.headers.get("location") ?? "",
     };
   };
-  return {
-    get: (path: string) => ask(path),
-    post: (
-      path: string,
-      form: Record<string, string>,
-      headers: Record<string, string> = { "sec-fetch-site": "same-origin" },
-    ) => ask(path, { method: "POST", body: new URLSearchParams(form), headers }),
-  };
+  const get = (path: string): Promise<Answer> => ask(path);
+  const post = (
+    path: string,
+    form: Record<string, string>,
+    headers: Record<string, string> = { "sec-fetch-site": "same-origin" },
+  ): Promise<Answer> => ask(path, { method: "POST", body: new URLSearchParams(form), headers });
+  /** Posts, and follows a redirect. */
+  async function submit(path: string, form: Record<string, string>): Promise<Answer> {
+    const answer = await post(path, form);
+    return answer.status === 303 ? get(answer.location.slice("/ops/inbox".length)) : answer;
+  }
+  /** Opens a page, and returns a function that sends its first form. */
+  async function preview(page: string) {
+    const { text } = await get(page);
+    const { path, fields } = firstForm(text);
+    return Object.assign((typed: Record<string, string>) => submit(path, { ...fields, ...typed }), {
+      text,
+      path,
+      fields,
+    });
+  }
+  return { get, post, submit, preview };
 }
 
-/** The address of a page's form for many entries, and what it would send, once it shows so many. */
-export async function formOf(get: (path: string) => Promise<Answer>, messages: number, page = "/problems") {
-  const { text } = await until(
-    () => get(page),
-    ({ text }) => text.includes(`name="open" value="${messages}"`),
-  );
-  const [form = "", action = ""] = /<form class="panel"[^>]* action="\/ops\/inbox([^"]*)"[^]*?<\/form>/.exec(
-    text,
+function firstForm(page: string): { path: string; fields: Record<string, string> } {
+  const [form = "", action = ""] = /<form [^>]*method="post" action="\/ops\/inbox([^"]*)"[^]*?<\/form>/.exec(
+    page,
   )!;
   const hidden = [...form.matchAll(/type="hidden" name="([^"]*)" value="([^"]*)"/g)];
   const fields = Object.fromEntries(hidden.map(([, name = "", value = ""]) => [name, value]));
-  return { path: action.replaceAll("&#38;", "&"), fields: { ...fields, why: "the account is there" } };
+  return { path: action.replaceAll("&#38;", "&"), fields };
+}
+
+/** The address of a page's first form for many entries, and what it would send. The page must show so many. */
+export async function formOf(get: (path: string) => Promise<Answer>, messages: number, page = "/problems") {
+  const { text } = await get(page);
+  assert.match(text, new RegExp(`Decide on ${messages === 1 ? "it" : `all ${messages}`}<`));
+  const { path, fields } = firstForm(text);
+  return { path, fields: { ...fields, why: "the account is there" } };
 }

@@ -73,17 +73,19 @@ test("the page of decisions counts what a cancel and a retry before its time hav
   assert.deepEqual(done, ["", "1", "1"]);
 });
 
-test("a group that shrank is not decided about, and the reason stays in the form", async (t) => {
+test("of a group that shrank, the rest is decided about, and a refusal keeps the reason", async (t) => {
   const database = await testStore(t);
   for (const id of ["1", "2", "3"]) await put(database.store, id);
   const { get, post } = desk(database);
   const { path, fields } = await formOf(get, 3);
   await database.admin.decide("discard", await entryId(database.store, "1"), { by: "omar", why: "a test" });
-  const refused = await post(path, { ...fields, do: "retry" });
-  assert.equal(refused.status, 409);
-  assert.match(refused.text, /Nothing was decided\.[^]*2 match now, not 3/);
-  assert.match(refused.text, /name="why" value="the account is there"/);
+  const refused = await post(path, { ...fields, do: "discard", confirm: "2" });
+  assert.equal(refused.status, 400);
+  assert.match(refused.text, /Nothing was changed\.[^]*name="why" value="the account is there"/);
   assert.equal(await database.admin.countQuarantine(), 2);
+  const { text } = await desk(database).submit(path, { ...fields, do: "retry" });
+  assert.match(text, /ann retried 2 messages\.<\/b> 1 other did not change/);
+  assert.equal(await database.admin.countQuarantine(), 0);
 });
 
 test("a group that grew is decided about as it was shown", async (t) => {

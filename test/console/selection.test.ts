@@ -6,10 +6,6 @@ import { desk, formOf } from "./desk.ts";
 const open = async ({ admin }: TestStore): Promise<readonly (string | undefined)[]> =>
   (await admin.listQuarantine()).map(({ messageId }) => messageId).toReversed();
 
-/** Entries that failed just now are left for the next decision. */
-const age = ({ pool }: TestStore): Promise<unknown> =>
-  pool.query("update quarantine set last_failed_at = last_failed_at - interval '1 hour'");
-
 test("a decision about a consumer covers all its causes, and nothing else or newer", async (t) => {
   const database = await testStore(t);
   const { store, admin } = database;
@@ -17,7 +13,6 @@ test("a decision about a consumer covers all its causes, and nothing else or new
   await put(store, "2", { error: "timeout", code: "attempts-exhausted" });
   await put(store, "late", { code: "late" });
   await put(store, "other", { consumer: "stock" });
-  await age(database);
   const { get, post } = desk(database);
   const page = "/entries?consumer=accounting&type=&text=";
   assert.match((await get(page)).text, /Retry 2 of 3/);
@@ -43,18 +38,15 @@ test("as many other entries as were counted are not decided about", async (t) =>
   const database = await testStore(t);
   const { store, admin } = database;
   await put(store, "seen", { error: "no account" });
-  await age(database);
-  const { get, post } = desk(database);
+  const { get, submit } = desk(database);
   const forms = [await formOf(get, 1), await formOf(get, 1, "/entries")];
   await admin.decide("discard", await entryId(store, "seen"), { by: "omar", why: "a test" });
   // Its transaction commits long after it failed.
   await put(store, "unseen", { error: "no account" });
-  await age(database);
   for (const { path, fields } of forms)
     for (const kind of ["retry", "discard"]) {
-      const { status, text } = await post(path, { ...fields, do: kind, confirm: "1" });
-      assert.equal(status, 409);
-      assert.match(text, /Other entries match now/);
+      const { text } = await submit(path, { ...fields, form: "", do: kind, confirm: "1" });
+      assert.match(text, /Nothing was decided[^]*Left from the preview: 1\.[^]*Others that match now: 1\./);
     }
   assert.deepEqual(await open(database), ["unseen"]);
   assert.equal((await admin.decisions()).length, 1);

@@ -62,17 +62,19 @@ test("the command and the console resend what they have counted, once", async (t
   assert.match(await inbox("explain b"), /^3 .*sent, and a resend is in quarantine/);
 
   receiver.answer = () => sent();
-  const { get, post } = desk({ store });
+  const { get, post, preview } = desk({ store });
   const path = "/resend?destination=partner";
-  const at = /name="at" value="([^"]*)"/.exec((await get(path)).text)![1]!;
-  const form = { at, matched: "1", confirm: "1", why: "lost" };
+  const [confirm, colleagues] = [await preview(path), await preview(path)];
+  const form = { ...confirm.fields, confirm: "1", why: "lost" };
   const reader = desk({ store }, { who: () => ({ name: "bob", may: "read" }) });
   assert.doesNotMatch((await reader.get("/history?destination=partner")).text, /Resend/);
   assert.equal((await reader.post(path, form)).status, 403);
   assert.equal((await post(`${path}&text=lamp`, form)).status, 400);
-  assert.match((await post(path, form)).text, /Queued 1 of 1/);
+  assert.match((await confirm(form)).text, /Queued 1 of 1/);
   await relay();
-  assert.equal((await post(path, form)).status, 409);
+  assert.match((await confirm(form)).text, /Queued 1 of 1/);
+  assert.match((await colleagues({ confirm: "1", why: "lost" })).text, /Queued 0 of 1/);
+  await relay();
   assert.deepEqual(
     arrived.slice(2).map(({ id }) => id),
     ["b", "a"],

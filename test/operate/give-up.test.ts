@@ -157,12 +157,14 @@ test("the console's form quarantines no more than it has shown, and a reader can
   assert.match((await get(path)).text, /Give up on 2 failed messages[^]*no account 17/);
   for (const page of ["/waiting", path])
     assert.doesNotMatch((await reader.get(page)).text, /Give up on failed|method="post"/);
-  const form = { matched: "2", confirm: "2", why: "never works" };
+  const confirm = await desk({ store }).preview(`${path}&id=failed`);
+  const form = { ...confirm.fields, confirm: "1", why: "never works" };
   assert.equal((await reader.post(path, form)).status, 403);
-  for (const fault of [{ why: " " }, { confirm: "3" }, { matched: "x" }])
+  for (const fault of [{ why: " " }, { confirm: "2" }, { shown: "x" }])
     assert.equal((await post(path, { ...form, ...fault })).status, 400);
-  assert.equal((await post(path, { ...form, matched: "1", confirm: "1" })).status, 409);
   assert.deepEqual(await quarantined(), []);
-  assert.match((await post(`${path}&key=failed`, form)).text, /Quarantined 1 of 2 messages/);
+  // With this wider filter, the other message matches too.
+  const { text } = await desk({ store }).submit(path, form);
+  assert.match(text, /Quarantined 1 of 1 message[^]*Others that match now: 1\./);
   assert.deepEqual(await quarantined(), ["failed"]);
 });

@@ -357,25 +357,28 @@ test("what still waits does not expire behind the renewed effects, unless it is 
   );
 });
 
-test("a renewal in the console covers what expires after its preview, and ends the tenant's backoff", async (t) => {
+test("a renewal in the console leaves what expires after its preview, and ends the tenant's backoff", async (t) => {
   let isDown = true;
-  const { send, untilState, accepted, got, get, post, pool, admin } = await service(t, (response) =>
+  const { send, untilState, accepted, got, get, preview, pool, admin } = await service(t, (response) =>
     response.writeHead(isDown ? 503 : 200, isDown ? { "retry-after": "3600" } : {}).end(),
   );
   await send("acme", "before", { lifetimeMs: 0 }).then(() => untilState("acme", "before", "expired"));
-  const at = await sleep(5).then(() => new Date().toISOString());
-  await sleep(5);
-  await send("acme", "ended", { lifetimeMs: 0 }).then(() => untilState("acme", "ended", "expired"));
   await send("acme", "waits", { lifetimeMs: 600_000 });
   await until(async () => (await admin.listWaiting({ state: "scheduled" })).length === 1 && got.length === 1);
-  await pool.query("update inbox.waiting set expires_at = now()");
+  await send("acme", "runs-out", { lifetimeMs: 600_000 });
+  const confirm = await preview("/resend?destination=webhooks&tenant=acme&renew=3d");
+  assert.match(confirm.text, /Send 1 expired effect[^]*have not expired yet: 2\./);
+  await send("acme", "unseen", { lifetimeMs: 0 });
+  await pool.query("update inbox.waiting set expires_at = now() where message_id = 'runs-out'");
   isDown = false;
-  const form = { at, matched: "1", confirm: "1", why: "back" };
-  const { text } = await post("/resend?destination=webhooks&tenant=acme&renew=3d", form);
-  assert.match(text, /Queued 1 of 1[^]*also got the new lifetime: 2\./);
+  assert.match(
+    (await confirm({ confirm: "1", why: "back" })).text,
+    /Queued 1 of 1[^]*also got the new lifetime: 1\./,
+  );
   const { subject } = (await admin.decisions()).find(({ kind }) => kind === "resend")!;
-  assert.deepEqual([subject["queued"], subject["extended"]], [1, 2]);
-  await until(() => accepted("acme").sort().join() === "before,ended,waits");
+  assert.deepEqual([subject["queued"], subject["extended"]], [1, 1]);
+  for (const id of ["unseen", "runs-out"]) await untilState("acme", id, "expired");
+  await until(() => accepted("acme").sort().join() === "before,waits");
   for (const id of "abcdef")
     await send("acme", id, { lifetimeMs: 0 }).then(() => untilState("acme", id, "expired"));
   assert.match((await get("/tenant?tenant=acme")).text, /Last status<\/dt><dd>200/);

@@ -205,7 +205,7 @@ test("of two payloads of one message the first is retried, and the ledger knows 
   await quarantineMessage(store, name, entryOf(stored("m1")));
   const other = stored("m1", { fingerprint: print(2) });
   await quarantineMessage(store, name, entryOf(other, { code: "payload-conflict" }));
-  const { id } = await decideMany(store, "retry", {}, decider, 2);
+  const id = await decideMany(store, "retry", {}, { ...decider, expected: 2 });
   await finish(store, id);
   const { done, skipped } = await findDecision(store, id);
   assert.deepEqual([done, skipped], [1, 1]);
@@ -230,7 +230,7 @@ test("what cannot be retried stays open, and its key keeps waiting", async (t) =
   await quarantineMessage(store, name, entryOf(a1!));
   await quarantineMessage(store, name, entryOf(b1!));
   assert.deepEqual((await take()).messages, []);
-  const { id } = await decideMany(store, "retry", {}, decider, 2);
+  const id = await decideMany(store, "retry", {}, { ...decider, expected: 2 });
   // Applied in another way after the decision had counted it.
   await pool.query("update message set processed_at = now() where message_id = 'a1'");
   await finish(store, id);
@@ -295,8 +295,8 @@ test("a decision about many that dies on the way is finished by others, each ent
   const { store, storeWith, pool, rows, untilBlocked, session, take, handle } = at;
   // Three parts of up to 500 entries, three messages for each key.
   await putMany(pool, 1_350, 450);
-  const { id, finishedAt } = await decideMany(store, "retry", { consumer: name.consumer }, decider, 1_350);
-  assert.equal(finishedAt, undefined);
+  const id = await decideMany(store, "retry", { consumer: name.consumer }, { ...decider, expected: 1_350 });
+  assert.equal((await findDecision(store, id)).finishedAt, undefined);
   assert.equal(await countQuarantine(store, {}, "retry"), 0, "no other decision can choose them");
   assert.equal(await carryOut(store, id), false);
   assert.equal((await findDecision(store, id)).done, 500);
@@ -341,7 +341,7 @@ test("a decision about many that dies on the way is finished by others, each ent
 test("a decision about many skips what someone else decides in the meantime", async (t) => {
   const { store } = await testStore(t);
   for (const message of keyed("a1", "b1", "c1")) await quarantineMessage(store, name, entryOf(message));
-  const { id } = await decideMany(store, "discard", {}, decider, 3);
+  const id = await decideMany(store, "discard", {}, { ...decider, expected: 3 });
   const [row] = await listQuarantine(store, { key: "b" });
   await decide(store, "retry", row!.id, { by: "ben", why: "mine" });
   await finish(store, id);

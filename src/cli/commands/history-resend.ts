@@ -12,6 +12,7 @@ import {
   type DecisionOptions,
   type Opened,
 } from "../command.ts";
+import { exitCodes } from "../exit-codes.ts";
 import { duration, time, wholeNumber } from "../flags/options.ts";
 import type { Io } from "../io.ts";
 import { counted } from "../output/table.ts";
@@ -38,7 +39,11 @@ If you interrupt the command, "inbox decisions" shows how many it has queued.
 Examples:
   $ inbox history resend --destination partner --since 2030-01-31 --dry-run
   $ inbox history resend --destination partner --key 4711 --at-most 3 --why lost
-  $ inbox history resend --destination hooks --tenant acme --renew 3d --dry-run`;
+  $ inbox history resend --destination hooks --tenant acme --renew 3d --dry-run
+
+Exit code 3: it has left out an effect that matches and is not queued already.`;
+
+const howToRenew = "To send them with a new lifetime, use --renew.";
 
 /** `inbox history resend`: sends the effects in a destination's history again. */
 export const historyResendCommand = (io: Io): Command =>
@@ -104,9 +109,11 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
   for (const [store, { preview }] of plans) {
     for (const line of preview.warnings)
       said.add(previews.every(({ warnings }) => warnings.includes(line)) ? line : named(store, line));
-    for (const line of leftOutLines(preview)) said.add(named(store, line));
+    for (const line of leftOutLines(preview, howToRenew)) said.add(named(store, line));
   }
   for (const line of said) io.say(line);
+  if (previews.some(({ leftOut: { erased, expired, reused } }) => erased + expired + reused > 0))
+    io.end(exitCodes.foundSomething);
   const count = previews.reduce((sum, { matched }) => sum + matched, 0);
   const fit = `${counted(count, "effect", "effects")} can be ${options.renew === undefined ? "sent again" : "renewed"}`;
   if (count > 0 && (!dryRun || atMost !== undefined))
@@ -125,9 +132,11 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
   for (const [store, plan] of plans) {
     const result = await carryOutResend(store, plan, { ...decider, onProgress });
     queued += result.queued;
+    if (result.queued < result.matched) io.end(exitCodes.foundSomething);
     io.status("");
     print(store, result);
-    for (const line of leftOutLines(result)) if (!said.has(named(store, line))) io.say(named(store, line));
+    for (const line of leftOutLines(result, howToRenew))
+      if (!said.has(named(store, line))) io.say(named(store, line));
     if (result.decision !== undefined)
       io.say(
         named(

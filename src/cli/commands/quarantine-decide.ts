@@ -13,7 +13,10 @@ import { counted, printRows, tableWithTexts, withRoute } from "../output/table.t
 import { entryColumns, groupCells } from "./quarantine-list.ts";
 import { listQuarantine } from "../../store/quarantine/list-quarantine.ts";
 import type { QuarantineRow } from "../../store/quarantine/quarantine-row.ts";
-import { countByRoute, countEncoded, encodedText } from "../../store/quarantine/selection.ts";
+import { checkedDecider } from "../../operate/decider.ts";
+import { finishDecision } from "../../operate/finish-decision.ts";
+import { decideMany } from "../../store/quarantine/decide.ts";
+import { countByRoute, countEncoded, encodedText, selectedIds } from "../../store/quarantine/selection.ts";
 import { renewAdvice } from "../../operate/describe-fate.ts";
 import { fateOf } from "../../store/quarantine/fate.ts";
 import { isRowId } from "../../store/safe-text.ts";
@@ -81,7 +84,8 @@ const decideCommand = (io: Io, verb: keyof typeof about, description: string): C
         if (ids.length > 0) return options.dryRun ? previewEach(work, ids) : decideEach(work, ids);
         const encoded = await countEncoded(store, filter);
         if (encoded > 0) io.say(encodedText(encoded));
-        return options.dryRun ? previewMany(work, filter, encoded) : decideMany(work, filter);
+        if (encoded > 0) io.end(exitCodes.foundSomething);
+        return options.dryRun ? previewMany(work, filter, encoded) : decideMatching(work, filter);
       });
     });
 
@@ -152,24 +156,28 @@ async function decideEach({ io, admin, store, kind, options }: Work, ids: readon
 }
 
 /** Decides about everything that matches, once the number is confirmed. Ctrl-C leaves the rest to workers and relays. */
-async function decideMany(
-  { io, admin, store, kind, verb, options }: Work,
+async function decideMatching(
+  { io, store, kind, verb, options }: Work,
   filter: QuarantineFilter,
 ): Promise<void> {
-  const expected = options.expected ?? (await admin.countQuarantine(filter, kind));
-  if (options.expected === undefined) {
-    const routes = [...(await countByRoute(store, filter, { kind }))].map(
+  const shown = options.expected === undefined ? await selectedIds(store, filter, { kind }) : undefined;
+  const expected = options.expected ?? shown!.length;
+  if (shown !== undefined) {
+    const routes = [...(await countByRoute(store, { ...filter, ids: shown }, { kind }))].map(
       ([route, count]) => `${count} of the route ${printable(route)}`,
     );
     const fit = matches(expected) + (routes.length === 0 ? "" : ` (${routes.join(", ")})`);
     const question = { fit, count: expected, verb, option: "--expected", refused: "Nothing was decided." };
     await confirmCount(io, question);
   }
-  const decider = { ...(await deciderOf(io, options)), expected };
+  const decider = { ...checkedDecider(await deciderOf(io, options)), expected, shown };
   const { signal, cancel } = onStopSignals();
   try {
     const onProgress = ({ done }: { readonly done: number }): void => io.status(`${done} of ${expected}`);
-    const decision = await admin.decideMany(kind, filter, decider, { signal, onProgress });
+    const decision = await finishDecision(store, await decideMany(store, kind, filter, decider), {
+      signal,
+      onProgress,
+    });
     if (options.json) io.print(JSON.stringify(decision));
     const { id, done, skipped, finishedAt } = decision;
     io.say(`Decision ${id}: ${verb}, ${counted(done, "entry", "entries")}.`);

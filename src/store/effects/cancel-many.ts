@@ -7,7 +7,7 @@ import type { CancelAnswer } from "./cancel.ts";
 import { safeText } from "../safe-text.ts";
 
 /** An effect that a search has found. */
-export type FoundEffect = readonly [position: string, digest: string, id: string];
+export type FoundEffect = readonly [position: string, digest: string, id: string, revision?: string | null];
 
 /** By primary key. */
 const bundledSql = `

@@ -61,15 +61,14 @@ interface Renewing {
   readonly lifetimeMs: number | undefined;
 }
 
-/** Gives effects that had expired unsent by `until` a new lifetime, and resolves with their answers. */
+/** Gives effects that had expired unsent by `until` a new lifetime, and resolves with their answers. `later`: it had not expired by then. */
 export async function renewEffects(
   tx: Connection,
   effects: readonly NamedEffect[],
   { destination, until, lifetimeMs }: Renewing,
-): Promise<readonly ResendAnswer[]> {
+): Promise<readonly (ResendAnswer | "later")[]> {
   const values = [...keyArraysOf(destination, effects), until.toISOString(), lifetimeMs?.toString()];
-  const answers = JSON.parse(await onlyValue(tx.rows(renewSql, values))) as (ResendAnswer | "later")[];
-  return answers.filter((answer) => answer !== "later");
+  return JSON.parse(await onlyValue(tx.rows(renewSql, values))) as (ResendAnswer | "later")[];
 }
 
 /** By primary keys. */

@@ -3,9 +3,10 @@ import { computeFingerprint, type Fingerprint } from "../../message/fingerprint.
 import { showValue } from "../../util/show-value.ts";
 import { numberArray } from "../array.ts";
 import { onlyValue, queryCommitted, transaction, type Connection, type StoreCore } from "../connection.ts";
+import { refuseRetryOfRepaired } from "../many-schemas/other-repairs.ts";
 import { queueOf } from "../queue/queue-name.ts";
 import { isRowId } from "../safe-text.ts";
-import { findDecision, insertDecision, type Decider, type Decision } from "./decision.ts";
+import { insertDecision, type Decider } from "./decision.ts";
 import {
   canBeDecided,
   conflictsWithLate,
@@ -16,7 +17,7 @@ import {
   type DecisionKind,
 } from "./quarantine-filter.ts";
 import type { QuarantineRow } from "./quarantine-row.ts";
-import { countedColumns, hasId, idsValue, type Counted, type Selection } from "./selection.ts";
+import { hasId, idsValue, type Selection } from "./selection.ts";
 import { printedCommand } from "../../message/printed-command.ts";
 import { routeValue } from "../queue/route-names.ts";
 
@@ -31,7 +32,7 @@ with chosen as (
    where q.status = 'open' and q.decision_id is null and ${canBeDecided} and ${hasId("$15")} and ${matchesRoute(filter, "$16")}
   returning q.id
 )
-select ${countedColumns} from chosen`;
+select count(*)::int from chosen`;
 
 /** Few rows at once, because workers and relays wait for the slots that a decision changes. */
 const carryOutSql = "select inbox.carry_out($1::text::bigint, 500) as finished";
@@ -94,19 +95,27 @@ export async function decide(
   });
 }
 
+/** How many rows someone has confirmed. */
+export interface Expected {
+  readonly expected: number;
+  /** The rows of a preview. The decision covers those of them that still match, and counts the rest of `expected` as skipped. */
+  readonly shown?: readonly string[] | undefined;
+}
+
 /**
- * Records a decision about all open rows that match. Rejects with `count-changed`, and decides nothing, unless `expected` rows
- * match, and have the `checksum` if one is given. Call `carryOut` next. If this process dies first, workers and relays carry the decision out.
+ * Records a decision about all open rows that match. Without `shown`, it rejects with `count-changed`, and decides nothing, unless
+ * `expected` rows match. Call `carryOut` next. If this process dies first, workers and relays carry the decision out.
  */
 export async function decideMany(
   store: StoreCore,
   kind: DecisionKind,
   filter: Selection,
-  { checksum, ...decider }: Decider & { readonly checksum?: string | undefined },
-  expected: number,
-): Promise<Decision> {
+  { expected, shown, ...decider }: Decider & Expected,
+): Promise<string> {
+  const chosen = { ...filter, ids: shown ?? filter.ids };
+  if (kind === "retry") await refuseRetryOfRepaired(store, chosen);
   const values = [...filterValues(store, { ...filter, status: "open" }), kind];
-  const chosenBy = [idsValue(filter), await routeValue(store, filter.route)];
+  const chosenBy = [idsValue(chosen), await routeValue(store, filter.route)];
   const decision = {
     kind,
     queue: queueOf(filter),
@@ -114,17 +123,15 @@ export async function decideMany(
     matched: expected,
     finished: false,
   };
-  const id = await transaction(store, async (connection) => {
-    const inserted = await insertDecision(connection, decider, decision);
-    const [chosen] = await connection.rows<Counted>(chooseSql(filter), [...values, inserted, ...chosenBy]);
-    const { count: matched, checksum: found } = chosen!;
-    if (matched === expected && found === (checksum ?? found)) return inserted;
+  return transaction(store, async (connection) => {
+    const id = await insertDecision(connection, decider, decision);
+    const matched = await onlyValue<number>(connection.rows(chooseSql(filter), [...values, id, ...chosenBy]));
+    if (matched === expected || shown !== undefined) return id;
     throw new InboxError(
       "count-changed",
       `${matched} open entries match, not ${expected}. Nothing was decided. Look again, and confirm the new number.`,
     );
   });
-  return findDecision(store, id);
 }
 
 /** Carries out the next part of a decision about many rows. True: nothing is left. Any number of processes may do it. */

@@ -1,5 +1,5 @@
 import { numberArray } from "../array.ts";
-import { query, type StoreCore } from "../connection.ts";
+import { onlyValue, query, type StoreCore } from "../connection.ts";
 import { isRowId } from "../safe-text.ts";
 import {
   canBeDecided,
@@ -18,22 +18,12 @@ export interface Selection extends QuarantineFilter {
   readonly ids?: readonly string[] | undefined;
 }
 
-/** How many rows were counted, and a checksum that tells them from as many others. */
-export interface Counted {
-  readonly count: number;
-  readonly checksum: string;
-}
-
 /** The condition for `ids`, which are in this parameter. */
 export const hasId = (parameter: string): string =>
   `(${parameter}::text is null or q.id = any (${parameter}::text::bigint[]))`;
 
 /** The parameter of `hasId`. */
 export const idsValue = ({ ids }: Selection): string | undefined => ids && numberArray(ids.filter(isRowId));
-
-/** The columns of `Counted`, from rows with an `id`. */
-export const countedColumns = `count(*)::int as count,
-       encode(sha256(convert_to(coalesce(string_agg(id::text, ',' order by id), ''), 'utf8')), 'hex') as checksum`;
 
 /** By quarantine_list, quarantine_group or the primary key. */
 const chosenRows = (selection: Selection): string => `
@@ -58,18 +48,18 @@ const chosenValues = async (
   await routeValue(store, selection.route),
 ];
 
-/** Counts the open rows that a decision can reach. Counting ends at `most`. */
-export async function countSelection(
+/** The ids of the open rows that a decision can reach, up to `most`. */
+export async function selectedIds(
   store: StoreCore,
   selection: Selection,
   counting: Counting,
-): Promise<Counted> {
-  const sql = `select ${countedColumns} from ${chosenRows(selection)}`;
-  const [counted] = await query<Counted>(store, sql, await chosenValues(store, selection, counting));
-  return counted!;
+): Promise<readonly string[]> {
+  const sql = `select string_agg(id::text, ',') from ${chosenRows(selection)}`;
+  const values = await chosenValues(store, selection, counting);
+  return (await onlyValue<string | undefined>(query(store, sql, values)))?.split(",") ?? [];
 }
 
-/** Counts the same rows for each route. Those without a route are left out. */
+/** Counts those rows for each route. Those without a route are left out. */
 export async function countByRoute(
   store: StoreCore,
   selection: Selection,
@@ -94,9 +84,9 @@ select q.queue as consumer, ${sourceColumn}, count(*)::int as count
 export async function countEncoded(store: StoreCore, selection: Selection): Promise<number> {
   const { producer, messageId, type, key } = selection;
   if ((producer ?? messageId ?? type ?? key) === undefined) return 0;
-  const listed = await countSelection(store, selection, { kind: "discard", decoding: "possible" });
-  const reached = await countSelection(store, selection, { kind: "discard" });
-  return Math.max(listed.count - reached.count, 0);
+  const listed = await selectedIds(store, selection, { kind: "discard", decoding: "possible" });
+  const reached = await selectedIds(store, selection, { kind: "discard" });
+  return Math.max(listed.length - reached.length, 0);
 }
 
 /** The sentences for the result of `countEncoded`. */

@@ -1,4 +1,5 @@
 // The lifetimes of waiting effects, for a resend. No index has them, because only a person's command asks.
+import { numberArray } from "../array.ts";
 import { query, type StoreCore } from "../connection.ts";
 import { findByWireId } from "../explain/by-wire-id.ts";
 import type { NamedEffect } from "../history/resend-effects.ts";
@@ -46,21 +47,43 @@ select replace(w.digest::text, '-', '') as digest, w.tenant, w.producer, w.messa
 export const pastLifetime = async (store: StoreCore, filter: Filter): Promise<readonly NamedEffect[]> =>
   query<NamedEffect>(store, pastLifetimeSql, await valuesOf(store, filter));
 
-/** A scan of what waits. A row that a relay has locked is left out, not waited for. */
+/** A scan of what waits. */
+const endingSql = `
+select w.position::text as "position" from inbox.waiting w
+ where ${endsBetween} and (w.due_at > statement_timestamp() and ${isDelayed}) is not true order by w.position`;
+
+/** The positions of the waiting effects whose lifetime ends within this span after `until`. It leaves out delayed effects. */
+export async function endingSoon(
+  store: StoreCore,
+  filter: Filter,
+  spanMs: number,
+): Promise<readonly string[]> {
+  const until = new Date(filter.until.getTime() + spanMs);
+  const values = await valuesOf(store, { ...filter, since: filter.until, until });
+  return (await query<{ readonly position: string }>(store, endingSql, values)).map(
+    ({ position }) => position,
+  );
+}
+
+/** By primary key. A row that a relay has locked is left out, not waited for. */
 const extendSql = `
-update inbox.waiting w set expires_at = $12::text::timestamptz
+update inbox.waiting w set expires_at = $2::text::timestamptz
  where w.position = any (array(
                       select w.position from inbox.waiting w
-                       where ${endsBetween}
-                         and (w.due_at > statement_timestamp() and ${isDelayed}) is not true
-                       limit 1000 for no key update skip locked))
+                       where w.position = any ($1::text::bigint[]) and w.state || '' in ('ready', 'scheduled', 'behind')
+                         and w.expires_at > statement_timestamp() and w.expires_at < $2::text::timestamptz
+                         for no key update skip locked))
 returning true as "isExtended"`;
 
-/** Gives the waiting effects that were alive at `until` at least this lifetime from now, and counts them. Delayed effects keep theirs. */
-export async function extendLifetimes(store: StoreCore, filter: Filter, lifetimeMs: number): Promise<number> {
-  const until = new Date((await databaseTime(store)).getTime() + lifetimeMs);
-  const values = await valuesOf(store, { ...filter, since: filter.until, until });
+/** Gives these waiting effects at least this lifetime from now, unless theirs has ended, and counts them. */
+export async function extendLifetimes(
+  store: StoreCore,
+  positions: readonly string[],
+  lifetimeMs: number,
+): Promise<number> {
+  const until = new Date((await databaseTime(store)).getTime() + lifetimeMs).toISOString();
   let total = 0;
-  for (let count; (count = (await query(store, extendSql, values)).length) > 0;) total += count;
+  for (let at = 0; at < positions.length; at += 1_000)
+    total += (await query(store, extendSql, [numberArray(positions.slice(at, at + 1_000)), until])).length;
   return total;
 }

@@ -29,6 +29,7 @@ export const tablesByVersion = (): Readonly<Record<number, readonly string[]>> =
   30: ["inbox_history"],
   50: ["stretch"],
   57: ["producer_slots", "unsorted_queue"],
+  64: ["confirmation"],
 });
 
 /** Returns the tables of a schema at this version. */

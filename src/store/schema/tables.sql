@@ -649,6 +649,14 @@ create index decision_pause on inbox.decision (queue, id) where kind in ('pause'
 create index decision_part_pause on inbox.decision (queue, (coalesce(subject ->> 'route', '')), id)
  where kind in ('pause-route', 'resume-route', 'pause-destination', 'resume-destination');
 
+-- The console's forms that were sent. A form that is sent again changes nothing, and shows this result.
+create table inbox.confirmation (
+  form    uuid not null,
+  -- As JSON. Null: it is still being carried out, or its process has ended on the way.
+  result  text,
+  constraint confirmation_pkey primary key (form)
+);
+
 -- What stays of a decided entry of quarantine when it is purged: digests and fingerprints, and no payload, error, key or message
 -- id. Never deleted. Read it through any_entry.
 create table inbox.decided_entry (

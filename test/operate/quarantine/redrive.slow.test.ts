@@ -222,7 +222,7 @@ test("a decision that nobody carries out is finished by a running relay", async 
     (open) => open === 2,
   );
   await refusing.stop();
-  await decideMany(place.store, "retry", {}, ann, 2);
+  await decideMany(place.store, "retry", {}, { ...ann, expected: 2 });
   const arrived: string[] = [];
   await startRelay(t, place, { there: ({ id }) => (arrived.push(id), sent()) });
   await untilHolds(() => arrived.length === 2);

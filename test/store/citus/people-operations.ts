@@ -17,12 +17,13 @@ import { replayFile } from "../../../src/operate/replay/replay-source.ts";
 import { planReplay, replay, type ForSource } from "../../../src/replay.ts";
 import { compareSuccessor, retire } from "../../../src/operate/replay/retire.ts";
 import { rotate } from "../../../src/operate/retention/rotate.ts";
+import { claimForm, findForm, settleForm } from "../../../src/store/confirmations.ts";
 import { noteStoppedDuplicates } from "../../../src/store/doctor/id-faults.ts";
 import { readKnownProblems, writeKnownProblems } from "../../../src/store/doctor/known-problems.ts";
 import { quarantineProblems } from "../../../src/store/doctor/quarantine-problems.ts";
 import { countDecided } from "../../../src/store/quarantine/decision.ts";
 import { openGroups } from "../../../src/store/quarantine/open-groups.ts";
-import { countByRoute, countSelection } from "../../../src/store/quarantine/selection.ts";
+import { countByRoute, selectedIds } from "../../../src/store/quarantine/selection.ts";
 import {
   correctedBy,
   endHistorySources,
@@ -97,8 +98,16 @@ export const peopleOperations: Operations = {
     (await openGroups(store, { limit: 9, most: 9 })).map((row) => [row.code, row.count]).sort(),
     (await quarantineProblems(store)).length,
     await admin.countQuarantine({}, "retry"),
-    (await countSelection(store, {}, { kind: "discard", most: 9 })).count,
+    (await selectedIds(store, {}, { kind: "discard", most: 9 })).length,
   ],
+  "send a form twice": async ({ store }) => {
+    const form = "0f3a5c7e-9b1d-4f4a-8c6e-0a2b4c6d8e0f";
+    const claims = [await claimForm(store, form), await claimForm(store, form)];
+    await settleForm(store, form, '"/problems"');
+    const found = await findForm(store, form);
+    await settleForm(store, form, undefined);
+    return [claims, found?.result];
+  },
   "find routes": async ({ admin, store }) => {
     const [consumer, route] = ["accounting", "payments"];
     await reportRoutes(store, consumer, [{ source: "process", route, applied: ["0123456789ab"] }]);

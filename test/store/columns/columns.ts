@@ -98,6 +98,7 @@ export const ownText: Readonly<Record<string, string>> = {
   bookmark: "consumer source position",
   breaker: "queue name state",
   cancellation: "queue",
+  confirmation: "result",
   decided_entry:
     "queue status code fingerprint fingerprint_mode repaired_fingerprint repaired_mode delivery_fingerprint",
   decision: "kind queue",

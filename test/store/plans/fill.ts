@@ -65,6 +65,7 @@ const fillers: Readonly<Record<string, readonly string[]>> = {
             'type ' || n % 10, null, '1', 'b', '', null, '{}', '' from numbers`,
   ],
   entity: [`insert into entity select 1, '${busy}', '', n from numbers`],
+  confirmation: [`insert into confirmation select ${digest}, '""' from numbers`],
   unsorted_queue: [`insert into unsorted_queue select '>filler', ${digest} from numbers`],
   replayed: [`insert into replayed select ${digest}, '', 'b' from numbers`],
 };
