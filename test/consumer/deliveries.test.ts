@@ -21,7 +21,8 @@ for (const way of ["deliver", "deliverBatch"] as const)
     const results: Readonly<Record<string, readonly [state: string, result: () => unknown]>> = {
       resolves: ["sent", () => setImmediate("receipt")],
       accepted: ["sent", () => new Response(null, { status: 202 })],
-      data: ["sent", () => ({ status: 404, ok: false })],
+      data: ["sent", () => ({ status: 404 })],
+      notOk: ["quarantined", () => ({ status: 404, ok: false })],
       rejects: ["scheduled", fails],
       list: ["scheduled", () => [setImmediate(), fails()]],
       response: ["scheduled", () => new Response("no", { status: 500 })],
