@@ -138,15 +138,15 @@ test("each answer is counted apart, in one decision without the text", async (t)
     return { running };
   });
   const { answers, mayHaveBeenSent, quarantined, isComplete } = await running;
-  const counts = { cancelled: 3, "already-sent": 1, "may-have-been-sent": 1, changed: 1 };
+  const counts = { cancelled: 2, "already-sent": 1, "may-have-been-sent": 1, changed: 2 };
   assert.deepEqual(
     [answers, mayHaveBeenSent, quarantined, isComplete],
     [{ ...counts, unknown: 0 }, ["in hand"], 1, false],
   );
-  assert.deepEqual(await waiting(), ["refused", "in hand", "mended", "newer"]);
+  assert.deepEqual(await waiting(), ["refused", "in hand", "mended", "still wrong", "newer"]);
   assert.deepEqual(
     (await createAdmin({ store }).decisions()).map((one) => [one.subject, doneCount(one)]),
-    [[{ destination: "there", text: "(not stored)", matched: 6, ...counts }, 3]],
+    [[{ destination: "there", text: "(not stored)", matched: 6, ...counts }, 2]],
   );
 });
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describeSet, provenPart, shownItem } from "../../src/operate/shown-set.ts";
 
 const setOf = (length: number, itemAt: (n: number) => bigint) =>
