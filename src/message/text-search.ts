@@ -2,6 +2,7 @@ import { invalidOption } from "../errors.ts";
 import { runReader } from "./encoded-runs.ts";
 import { fromQuotedPrintable, unescapes, unknownCharacter } from "./escapes.ts";
 import { decodeUtf8 } from "./utf8.ts";
+import { wholeTest } from "./whole-text.ts";
 
 /** What a search looks at. */
 export interface SearchedBody {
@@ -25,10 +26,20 @@ const mostWork = 32;
 /** Among decoded bytes, a shorter text is noise. */
 const stretches = /[\t\n\r -\ufffc]{10,}/g;
 
-/** The ways to read bytes that are not UTF-8 as a whole: UTF-8 among other bytes, Latin-1, and UTF-16 in both byte orders. */
+/** Without one of these signs, the `=de` of `to=deann@example.com` is not quoted-printable. */
+const printableSigns = /=\r?\n|=3[CDE]|=[C-E][\dA-F]=[89AB]|quoted-printable/;
+
+/** A form writes a space before an address as `+`, and a plus sign as `%2B`. A vertical tab keeps the two apart after decoding. */
+const plusBeforeAddress = /\+(?=[\w.%'-]{1,64}%40)/g;
+
+/** The characters of UTF-8 in Latin-1, and the byte between two runs of Base64. */
+const utf8Bytes = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|\xff/g;
+
+/** The ways to read bytes that are not UTF-8 as a whole: UTF-8 among Latin-1, and UTF-16 in both byte orders. */
 function readings(bytes: Uint8Array): readonly string[] {
   const buffer = Buffer.from(bytes);
-  const texts = [buffer.toString(), buffer.toString("latin1"), buffer.toString("utf16le")];
+  const mixed = buffer.toString("latin1").replace(utf8Bytes, (one) => Buffer.from(one, "latin1").toString());
+  const texts = [mixed, buffer.toString("utf16le")];
   return buffer.length % 2 === 0 ? [...texts, buffer.swap16().toString("utf16le")] : texts;
 }
 
@@ -39,7 +50,8 @@ function readings(bytes: Uint8Array): readonly string[] {
 function patternOf(forms: readonly string[], other: (character: string) => string = () => ""): RegExp {
   const partOf = (part: string, at: number): string => {
     if (part.startsWith(" ")) return `[\\s+]{1,${part.length + 16}}`;
-    const literal = other(part) === "" ? literalPattern(part) : `(?:${literalPattern(part)}|${other(part)})`;
+    const own = part === "+" ? "[+\\v]" : literalPattern(part);
+    const literal = other(part) === "" ? own : `(?:${own}|${other(part)})`;
     if (at > 0 && "_.-".includes(part)) return `\\\\?${literal}`;
     return at > 0 && `'"+:?`.includes(part) ? `[?\\\\${part}]?${literal}` : literal;
   };
@@ -59,9 +71,10 @@ const misread = (character: string): string =>
  * mails, and into Base64 and hex digits. Its time is linear in the body's size. Throws `invalid-option` for a blank text, which every body would match.
  *
  * It also decodes forms, EDIFACT escapes, lists of bytes and quoted-printable, through up to 12 nested encodings. A body
- * with more of them, or with a part such as gzip or a PDF in Base64, is `not-text`.
+ * with more of them, or with a part such as gzip or a PDF in Base64, is `not-text`. With `onPart`, only a match that passes `wholeTest` counts, and each
+ * match calls it, whole or not.
  */
-export function textSearch(text: string): (body: SearchedBody) => SearchResult {
+export function textSearch(text: string, onPart?: () => void): (body: SearchedBody) => SearchResult {
   if (typeof text !== "string" || text.trim() === "")
     throw invalidOption("The text to search for is empty. Give a text, such as an e-mail address.");
   const asBytes = (encoding: BufferEncoding): string => Buffer.from(text, encoding).toString("latin1");
@@ -71,7 +84,11 @@ export function textSearch(text: string): (body: SearchedBody) => SearchResult {
   const [pattern, doubtful] = [patternOf([...forms, asBytes("utf8")]), patternOf(forms, misread)];
   const inBytes = patternOf([text, asBytes("utf8"), asBytes("utf16le").replace(/\0$/, "")]);
   const readRuns = runReader(Math.min(16, Math.max(4, text.length)));
+  const [everywhere, isWhole] = [new RegExp(pattern, "giu"), onPart && wholeTest(text)];
   let [isUnread, workLeft] = [false, 0];
+  const countIn = (value: string): number => value.match(everywhere)?.length ?? 0;
+  const hasWhole = (value: string): boolean =>
+    value.matchAll(everywhere).some(({ 0: match, index }) => isWhole!(value, index, index + match.length));
 
   function mayDecode(value: string, depth: number): boolean {
     workLeft -= value.length;
@@ -81,26 +98,41 @@ export function textSearch(text: string): (body: SearchedBody) => SearchResult {
 
   /** Undoes one escape after the other, and not each order of them, so that the work does not multiply. */
   function holds(value: string, depth: number, mayHaveRuns = true): boolean {
-    if (pattern.test(value)) return true;
+    const matches = pattern.test(value);
+    if (matches && !onPart) return true;
+    if (matches) onPart!();
     if (!mayDecode(value, depth)) return false;
+    // An escape beside a match may stand for a letter or a space. So the decoded value decides, unless decoding has destroyed a match.
+    const decidesHere = (inner: string): boolean =>
+      matches && countIn(inner) < countIn(value) && hasWhole(value);
     for (const unescape of /[\\%&=[]|"0":/.test(value) ? unescapes : []) {
       const inner = unescape(value);
-      if (inner !== value) return holds(inner, depth + 1, mayHaveRuns);
+      if (inner === value) continue;
+      const spaced = inner.includes("%40") ? value : value.replace(plusBeforeAddress, "\v");
+      return decidesHere(inner) || holds(spaced === value ? inner : unescape(spaced), depth + 1, mayHaveRuns);
     }
-    if (depth > 0) isUnread ||= doubtful.test(value);
+    const mayBePrintable = value.includes("=") && (!matches || printableSigns.test(value));
+    const printable = mayBePrintable ? fromQuotedPrintable(value) : value;
+    if (printable === value ? matches && hasWhole(value) : decidesHere(printable)) return true;
+    if (depth > 0 && !matches) isUnread ||= doubtful.test(value);
     if (mayHaveRuns && holdsInRuns(value, depth)) return true;
-    const printable = value.includes("=") ? fromQuotedPrintable(value) : value;
     // Without a soft line break, it has the same runs.
     return printable !== value && holds(printable, depth + 1, /=\r?\n/.test(value));
   }
 
   function holdsInRuns(value: string, depth: number): boolean {
-    const runs = readRuns(value);
-    if (runs === undefined) return false;
-    isUnread ||= runs.hasOpaque;
-    if (inBytes.test(runs.bytes.toString("latin1"))) return true;
-    const inner = runs.bytes.toString().match(stretches);
-    return inner !== null && holds(inner.join("\0"), depth + 1);
+    const { bytes, hasOpaque = false } = readRuns(value) ?? {};
+    if (bytes === undefined) return false;
+    isUnread ||= hasOpaque;
+    const matches = inBytes.test(bytes.toString("latin1"));
+    if (matches && !onPart) return true;
+    if (matches) onPart!();
+    const utf8 = bytes.toString();
+    const pieces = matches ? utf8.split(unknownCharacter).filter((piece) => pattern.test(piece)) : [];
+    if (matches && pieces.length === 0 && [bytes, bytes.subarray(1)].flatMap(readings).some(hasWhole))
+      return true;
+    const inner = pieces.concat(utf8.match(stretches) ?? []);
+    return inner.length > 0 && holds(inner.join("\0"), depth + 1);
   }
 
   function isIn(value: string): boolean {

@@ -106,6 +106,26 @@ for (const text of ["o'neil+shop@example.com", "Jürgen Groß", "Иван Пет
     }
   });
 
+for (const [text, longer] of [
+  [
+    "ann@example.com",
+    "joann@example.com o'ann@example.com jo+ann@example.com jo.ann@example.com zoéann@example.com",
+  ],
+  ["ann@example.com", "ann@example.com.au ann@example.community"],
+  ["Jürgen Groß", "Jürgen Große Hans-Jürgen Groß"],
+  ["Иван Петров", "Иван Петрова"],
+  ["4915112345678", "49151123456789 004915112345678"],
+] as const)
+  test(`in each ordinary encoding, an erasure tells ${text} from ${longer}`, () => {
+    const search = textSearch(text, () => {});
+    for (const [name, shape] of Object.entries(shapes)) {
+      const isBinary = /Protobuf|UTF-16/.test(name);
+      assert.match(search({ payload: shape(` ${longer} `) }), isBinary ? /absent|not-text/ : /absent/, name);
+      for (const given of [` ${text} `, ` ${longer} <${text}>.`])
+        assert.equal(search({ payload: shape(given) }), "found", `${name}: ${given}`);
+    }
+  });
+
 test("the bytes that a decoder returns are searched", async () => {
   const inner = formats.json({ producer: "shop", idPath: "/id" });
   const format = formats.decoded(() => ({ id: "1", note: Buffer.from("to jane@example.com") }), inner);
