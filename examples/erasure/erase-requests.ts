@@ -1,5 +1,5 @@
 // Run this program every hour. It deletes a request only after a complete erasure, so a crash loses none, and it never discards
-// an unapplied message. Nobody reviews the matches, so a request for ann@example.com also erases the payloads of joann@example.com.
+// an unapplied message.
 import pg from "pg";
 import { createAdmin } from "transactional-inbox";
 import shop from "./shop.ts";

@@ -10,7 +10,7 @@ import { homeOf, isHomeOf } from "../store/many-schemas/home.ts";
 import { homeName } from "../store/many-schemas/schema-stores.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
 import { lineageOf } from "../store/replay/find-decisions.ts";
-import { mayEraseHistory, type Erased } from "../store/retention/erase.ts";
+import { isDoubtful, mayEraseHistory, storedEffects, type Erased } from "../store/retention/erase.ts";
 import * as stored from "../store/retention/erase-found.ts";
 import {
   digestsOf,
@@ -22,8 +22,7 @@ import {
 import { unnamedEntries } from "../store/retention/kept-by.ts";
 import { atMostIn, limitFields, tooMany } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
-import { keptEffects } from "../store/retention/erase-effect-history.ts";
-import { requestedWith } from "../store/retention/requested-with.ts";
+import { effectsOf, requestedWith } from "../store/retention/requested-with.ts";
 import { decodes } from "../store/decoded-values.ts";
 
 export interface EraseMatchingOptions {
@@ -45,13 +44,13 @@ export interface EraseUnsearched {
   readonly notText: number;
   /** How many deliveries in quarantine have no id, so that their key and tenant are unknown. A search for a text alone reads them. */
   readonly withoutId: number;
-  /** How many effects in a history may belong to a match or to another message, because both shared a transaction. Missing if none. */
+  /** How many effects may belong to a match or to another message, as when both shared a transaction. Missing if none. */
   readonly sharedEffects?: number;
   /** How many messages have the key or id only encoded as JSON. They are erased only with the store of a consumer that has `decodeJsonValues`. Missing if none. */
   readonly encoded?: number;
   /** The schemas whose history the database role may not read and update. */
   readonly histories: readonly string[];
-  /** The other consumers in these schemas, such as an archive. */
+  /** The other consumers in these schemas, such as an archive, that have a match or something that could not be searched. */
   readonly consumers: readonly string[];
   /** Whether the consumer has many schemas, and some of them were not searched. */
   readonly otherSchemas: boolean;
@@ -65,11 +64,13 @@ export interface ErasedMatching {
   readonly erased: Erased;
   /** What matches and is still there. */
   readonly left: readonly stored.EraseLeft[];
+  /** The messages and effects that stay, because they have the text only inside a longer address, number or word. */
+  readonly skipped: readonly Omit<stored.EraseLeft, "reason">[];
   /** What may match, and is still there. */
   readonly unsearched: EraseUnsearched;
   /** What no erasure removes. */
   readonly staying: stored.EraseStaying;
-  /** False if something is left, or if a body, an entry or a history could not be searched. */
+  /** False if something is left, also with another consumer, or if a body, an entry or a history could not be searched. */
   readonly isComplete: boolean;
 }
 
@@ -77,6 +78,8 @@ export interface ErasedMatching {
 export interface ErasePlan extends Pick<ErasedMatching, "matched" | "unsearched"> {
   readonly consumer: string;
   readonly search: EraseSearch;
+  /** A name for each of the `matched`. */
+  readonly counted: ReadonlySet<string>;
   readonly places: readonly (readonly [Place, Matches])[];
 }
 
@@ -111,8 +114,8 @@ export async function planErase(
   // Messages move from the schema `inbox` to the others, so it is searched first.
   const atHome = stores.find(({ schema }) => schema === homeName) ?? home?.store;
   const places: [Place, Matches][] = [];
-  const [consumers, histories] = [new Set<string>(), [] as string[]];
-  let [matched, withoutId, sharedEffects] = [0, 0, 0];
+  const [consumers, counted, histories] = [new Set<string>(), new Set<string>(), [] as string[]];
+  let [withoutId, sharedEffects] = [0, 0];
   let otherSchemas = home !== undefined && [homeName, ...home.others].some((one) => !schemas.includes(one));
   for (const store of new Set(atHome === undefined ? stores : [atHome, ...stores])) {
     const isWhole = stores.includes(store);
@@ -141,12 +144,14 @@ export async function planErase(
     };
     const found = await findToErase(place, search);
     places.push([place, found]);
-    matched += await countMatches(store, found);
-    if (reachesHistory) sharedEffects += await countSharedEffects(store, found);
+    for (const name of await matchNames(store, found)) counted.add(`${store.schema} ${name}`);
+    sharedEffects += await countSharedEffects(place, found);
     if (isHome && tenant === undefined) otherSchemas = true;
     if (!reachesHistory) histories.push(store.schema);
     if (!isWhole) continue;
-    for (const name of all) if (!isOwn(name)) consumers.add(name);
+    for (const name of all.filter((one) => one !== "" && !isOwn(one)))
+      if (mayMatch(await findToErase({ ...place, names: [name], inHand: undefined }, search), found))
+        consumers.add(name);
     if (search.key !== undefined || search.tenant !== undefined)
       for (const name of own)
         withoutId += (await unnamedEntries(store, name)).filter((id) => !found.messages.has(id)).length;
@@ -162,21 +167,32 @@ export async function planErase(
     consumers: [...consumers].sort(),
     otherSchemas,
   };
-  return { consumer, search, places, matched, unsearched };
+  return { consumer, search, places, counted, matched: counted.size, unsearched };
 }
 
+/** Whether a search of another consumer has found more than `own`, or could not read everything. Both find the effects of other producers. */
+const mayMatch = ({ messages, effects, errors, undecoded, unreadable }: Matches, own: Matches): boolean =>
+  messages.size + errors.length + undecoded.size > 0 ||
+  effects.keys().some((name) => !own.effects.has(name)) ||
+  Object.values(unreadable).some(Boolean);
+
 /** An effect with its own id is tied to its message only by their transaction. */
-const countSharedEffects = (store: StoreCore, { messages, effects }: Matches): Promise<number> =>
+const countSharedEffects = (
+  { store, reachesHistory }: Place,
+  { messages, effects }: Matches,
+): Promise<number> =>
   transaction(store, async (tx) => {
-    const shared = async (): Promise<string[]> =>
-      (await requestedWith(tx, digestsOf([...messages.values()]))).flatMap((one) =>
-        one.isShared ? one.effects : [],
-      );
-    return (await keptEffects(tx, shared)).filter((digest) => !effects.has(digest)).length;
+    const { possible } = await effectsOf(tx, { digests: digestsOf([...messages.values()]), reachesHistory });
+    const targets = {
+      digests: [],
+      effects: possible.filter((digest) => !effects.has(digest)),
+      reachesHistory,
+    };
+    return (await storedEffects(tx, targets)).filter(isDoubtful).length;
   });
 
 /** An effect or an error of a message that matches is a part of that message. */
-async function countMatches(store: StoreCore, { messages, effects, errors }: Matches): Promise<number> {
+async function matchNames(store: StoreCore, { messages, effects, errors }: Matches): Promise<string[]> {
   const digests = effects.size === 0 ? [] : digestsOf([...messages.values()]);
   const isCounted = new Set(digests);
   const requested = digests.length === 0 ? [] : await transaction(store, (tx) => requestedWith(tx, digests));
@@ -187,7 +203,7 @@ async function countMatches(store: StoreCore, { messages, effects, errors }: Mat
   // A conflict and the message whose id it has count as one.
   const names = [...messages].map(([name, { digest, owner }]) => digest ?? owner ?? name);
   const more = [...others, ...errors.map(({ of }) => of)].filter((name) => !isCounted.has(name));
-  return new Set([...names, ...more]).size;
+  return [...names, ...more];
 }
 
 /** Erases what a search has found. Each part commits by itself, and a second run finds what a killed one has left. */
@@ -220,18 +236,42 @@ export async function carryOutErase(
       await stored.eraseMentions(place, { text, key: form });
     staying.push(await stored.countStaying(place, search));
   }
-  const { keyMissing, damaged, notText, withoutId, sharedEffects = 0, encoded = 0, histories } = unsearched;
+  const { otherSchemas, histories, consumers, ...counts } = unsearched;
+  // To name some tenants' schemas is a choice, but the schema `inbox` alone has hardly any of their messages.
+  const lacksTenants = otherSchemas && places.every(([{ store }]) => store.schema === homeName);
   const isComplete =
-    left.size + keyMissing + damaged + notText + withoutId + sharedEffects + encoded + histories.length === 0;
+    left.size + histories.length + consumers.length === 0 &&
+    !lacksTenants &&
+    !Object.values(counts).some(Boolean);
+  const skipped = places.flatMap(skippedIn);
   return {
     matched,
     erased: sum(erased),
     left: [...left.values()],
+    skipped,
     unsearched,
     staying: sum(staying),
     isComplete,
   };
 }
+
+const skippedIn = ([
+  { store },
+  { containing, messages, effects },
+]: ErasePlan["places"][number]): ErasedMatching["skipped"] =>
+  [...containing]
+    .filter(
+      ([name, { id }]) =>
+        name !== "" &&
+        !messages.has(name) &&
+        !effects.has(name) &&
+        !messages.has(stored.messageOfEffect(id) ?? ""),
+    )
+    .map(([, { queue, id, entry }]) => ({
+      schema: store.schema,
+      ...(id === undefined ? { entry } : { id }),
+      ...(queue.startsWith(">") && { destination: queue.slice(1) }),
+    }));
 
 /** `Admin.eraseMatching`. */
 export async function eraseMatching(

@@ -90,7 +90,7 @@ test("inbox erase", async (t) => {
   await own.accept({ producer: "shop", id: "order-17", payload: "secret", headers: { a: "b" } });
   const args = ["erase", "order-17", "--consumer", consumer, "--producer", "shop"];
   const open = await inbox(...args, ...why);
-  assert.deepEqual([open.code, /--discard/.test(open.stderr)], [1, true]);
+  assert.deepEqual([open.code, /--discard/.test(open.stderr)], [3, true]);
   const tried = await inbox(...args, "--discard", "--dry-run");
   assert.match(tried.stderr, /Would erase of order-17: bodies \(1 row\)/);
   assert.equal((await inbox(...args, "--discard")).code, 2);

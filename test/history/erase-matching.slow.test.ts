@@ -1,11 +1,15 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import { gzipSync } from "node:zlib";
+import { processIo } from "../../src/cli/io.ts";
+import { redactFor } from "../../src/cli/output/redact.ts";
+import { runProgram } from "../../src/cli/program.ts";
 import { createItemReader } from "../../src/message/formats/read-items.ts";
 import {
   createAdmin,
   defineConsumer,
   formats,
+  idempotent,
   postgres,
   quarantine,
   sent,
@@ -155,6 +159,79 @@ test("what is still to be processed or sent is left and named, and a second run 
   const second = await erase("--text", email, "--at-most", "3", "--discard");
   assert.equal(second.code, 0, second.stderr);
   assert.deepEqual(await leftIn(pool, email), []);
+});
+
+test("a longer address stays wherever it is, and is listed without its value", async (t) => {
+  const { pool, admin, inbox, orders, erase, kept } = await eraseCase(t);
+  const longer = `mary.${email}`;
+  await orders.process(about("applied", longer));
+  await orders.process(about("both", `${longer}, ${email}`));
+  await orders.accept({ ...about("waits", "{}"), key: longer });
+  await inbox.process(about("fails", "{}"), () => quarantine(`no account for ${longer}`));
+  await admin.decideMany("retry", { text: longer }, { ...ann, expected: 1 });
+  const { code, stderr } = await erase("--text", email, "--at-most", "1", "--discard");
+  assert.equal(code, 0, stderr);
+  assert.deepEqual(/^Skipped.*: (.*)\.$/m.exec(stderr)?.[1]?.split(", ").sort(), [
+    "applied",
+    "fails",
+    "waits",
+  ]);
+  assert.doesNotMatch(stderr, /mary|jane/);
+  assert.deepEqual([await kept(), await admin.countWaiting({ consumer: "shop" })], [["applied"], 2]);
+  for (const table of ["inbox.quarantine", "inbox.decision"])
+    assert.ok((await leftIn(pool, longer)).includes(table), table);
+});
+
+test("of a script that erases consumer by consumer, only the last run exits with 0", async (t) => {
+  const { pool, store, url, orders } = await eraseCase(t);
+  await orders.process(about("a"));
+  await new TestRoute({ store, consumer: "archive" }).accept(about("a"));
+  await new TestRoute({ store, consumer: "stock" }).accept(about("a", `mary.${email}`));
+  const codes = [];
+  for (const name of ["shop", "archive", "shop"]) {
+    const words = `erase --consumer ${name} --text ${email} --discard --at-most 1 --why asked`;
+    codes.push((await runHere(words.split(" "), { env: { DATABASE_URL: url } })).code);
+  }
+  assert.deepEqual(codes, [3, 0, 0]);
+  assert.deepEqual((await pool.query("select queue from inbox.waiting where payload is not null")).rows, [
+    { queue: "stock" },
+  ]);
+});
+
+test("a confirmation erases only what was counted, and says that more match by then", async (t) => {
+  const { url, admin, orders, kept } = await eraseCase(t);
+  await orders.accept(about("counted"));
+  const [env, said] = [{ DATABASE_URL: url }, [] as string[]];
+  const code = await runProgram(`erase --consumer shop --text ${email} --discard --why asked`.split(" "), {
+    ...processIo(redactFor(env), {
+      env,
+      stdin: process.stdin,
+      stdout: process.stdout,
+      stderr: process.stderr,
+    }),
+    say: (line) => void said.push(line),
+    async ask() {
+      await orders.process(about("applied since"));
+      await orders.accept(about("waits since"));
+      return "1";
+    },
+  });
+  assert.equal(code, 3);
+  assert.match(said.join("\n"), /2 more messages match since the count/);
+  const waiting = (await admin.listWaiting()).map(({ messageId }) => messageId);
+  assert.deepEqual([await kept(), waiting], [["applied since"], ["waits since"]]);
+});
+
+test("without ids, a search spares the history of another customer's event with the same id", async (t) => {
+  const { pool, options, closing, admin } = await eraseCase(t);
+  const routes = { states: { protect: idempotent(), history: "7d", handler() {} } };
+  const states = closing(defineConsumer({ ...options, routes })).route("states");
+  for (const payload of [email, "bob@example.com"]) await states.process(about("1", payload));
+  await admin.eraseMatching("shop", { text: email }, ann, { atMost: 1 });
+  assert.deepEqual(
+    [await leftIn(pool, email), await leftIn(pool, "bob@example.com")],
+    [[], ["inbox.inbox_history"]],
+  );
 });
 
 test("a key or a tenant chooses messages, also those of which only a result is left", async (t) => {

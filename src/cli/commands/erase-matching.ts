@@ -26,37 +26,45 @@ export async function eraseBySearch(io: Io, options: SearchOptions): Promise<voi
     const fit = counted(count, "message matches", "messages match");
     if (atMost !== undefined || !dryRun)
       await confirmAtMost(io, atMost, { fit, count, verb: "erase", refused: "Nothing was erased." });
-    const result = await carryOutErase(plan, decider, options);
+    // The answer may have taken long. Only what was counted is erased, but the result must be true now.
+    const now = atMost === undefined && !dryRun ? await planErase(stores, consumer, plan.search) : plan;
+    const matchedSince = now.counted.difference(plan.counted).size;
+    const done = await carryOutErase({ ...plan, unsearched: now.unsearched }, decider, options);
+    const result = matchedSince === 0 ? done : { ...done, matchedSince, isComplete: false };
     if (json) io.print(JSON.stringify(result));
     const { lacksHistoryRights: _, ...counts } = result.erased;
     const rows = countsOf(counts);
     io.say(
       `${fit}. ${dryRun ? "Would erase" : "Erased"} ${rows === "" ? "nothing" : `these rows: ${rows}`}.`,
     );
-    for (const line of [...leftLines(result.left, plan.places.length > 1), ...otherLines(result)])
-      io.say(line);
+    for (const line of [...leftLines(result, plan.places.length > 1), ...otherLines(result)]) io.say(line);
+    if (matchedSince > 0)
+      io.say(
+        `Left: ${counted(matchedSince, "more message matches", "more messages match")} since the count. Erase again.`,
+      );
     if (dryRun && count > 0) io.say(`To erase, replace --dry-run with --at-most ${count}.`);
     if (!result.isComplete) io.end(exitCodes.foundSomething);
   });
 }
 
-const reasons: Readonly<Record<EraseLeft["reason"], string>> = {
-  unprocessed: "Messages that are not processed yet. Wait, or add --discard to never process them",
-  "effects-unsent": "Messages whose effects are not sent yet",
-  unsent: "Effects that are not sent yet. Wait, or cancel or discard them, and then erase again",
+const reasons: Readonly<Record<EraseLeft["reason"] | "skipped", string>> = {
+  unprocessed: "Left: Messages that are not processed yet. Wait, or add --discard to never process them",
+  "effects-unsent": "Left: Messages whose effects are not sent yet",
+  unsent: "Left: Effects that are not sent yet. Wait, or cancel or discard them, and then erase again",
+  skipped: "Skipped, because the text is only part of a longer address, number or word",
 };
 
-const leftLines = (left: readonly EraseLeft[], withSchema: boolean): readonly string[] =>
+const leftLines = ({ left, skipped }: ErasedMatching, withSchema: boolean): readonly string[] =>
   Object.entries(reasons).flatMap(([reason, text]) => {
-    const names = left
-      .filter((one) => one.reason === reason)
-      .map(({ schema, destination, id, entry }) => {
+    const names = (reason === "skipped" ? skipped : left.filter((one) => one.reason === reason)).map(
+      ({ schema, destination, id, entry }) => {
         const name =
           id === undefined ? `entry ${entry}` : cell(destination ? `${destination}/${id}` : id, Infinity);
         return withSchema ? `${name} in ${schema}` : name;
-      });
+      },
+    );
     const more = names.length > 20 ? ` and ${names.length - 20} more, which --json lists` : "";
-    return names.length === 0 ? [] : [`Left: ${text}: ${names.slice(0, 20).join(", ")}${more}.`];
+    return names.length === 0 ? [] : [`${text}: ${names.slice(0, 20).join(", ")}${more}.`];
   });
 
 function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] {
@@ -68,7 +76,7 @@ function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] 
     ],
     [
       unsearched.sharedEffects ?? 0,
-      "Not erased: effects in a history whose transaction these messages shared with others. Give --text the id of each that is this customer's",
+      "Not erased: effects with ids of their own that may belong to these messages or to others. Erase each that is this customer's by its id, with --text and its --tenant",
     ],
     [
       keyMissing,
@@ -89,7 +97,7 @@ function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] 
     ],
     [
       consumers.map((name) => cell(name)).join(", "),
-      "Not searched: other consumers. Name each with --consumer",
+      "Not erased: other consumers that have a match, or something that could not be searched. Name each with --consumer",
     ],
     [staying.entities, "Stays: the names of entities of versions() that match"],
     [staying.reasons, "Stays: the reasons of earlier decisions and replays that quote it"],
@@ -98,7 +106,7 @@ function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] 
   return [
     ...lines.filter(([what]) => what).map(([what, text]) => `${text} (${what}).`),
     ...(otherSchemas ? ["Not searched: the consumer's other schemas. Name them all with --schema."] : []),
-    "A message that was applied without a history has no payload or key left to search. Only its response, errors and effects were searched.",
+    "A message that was applied without a history has no payload or key left to search. Its response, errors and effects are found by --text, --tenant or its id.",
     "Ids, producers and tenants stay.",
   ];
 }

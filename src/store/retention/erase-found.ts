@@ -1,12 +1,23 @@
 import { parkedTenant } from "../effects/producers.ts";
 import { storableKey } from "../../message/check-message.ts";
 import { digestStem } from "../../message/identity.ts";
-import { textArray } from "../array.ts";
+import { textSearch } from "../../message/text-search.ts";
+import { numberArray, textArray } from "../array.ts";
+import { ignore } from "../../errors.ts";
 import { query, transaction, undone } from "../connection.ts";
 import { insertDecision, type Decider, type NewDecision } from "../quarantine/decision.ts";
 import { comparable } from "../safe-text.ts";
 import { textName } from "../sealer.ts";
-import { among, eraseLocked, lockTargets, unsentEffects, type Erased, type Locked } from "./erase.ts";
+import {
+  among,
+  eraseFilters,
+  eraseLocked,
+  erasing,
+  lockTargets,
+  unsentEffects,
+  type Erased,
+  type Locked,
+} from "./erase.ts";
 import { digestsOf, type EraseSearch, type Match, type Place } from "./find-to-erase.ts";
 import { requestedWith } from "./requested-with.ts";
 
@@ -70,12 +81,11 @@ export const erasePart = (
   { messages, effects, errors, decision: decided, discard, dryRun }: Part,
   decider: Decider,
 ): Promise<{ readonly erased: Erased; readonly left: readonly EraseLeft[] }> =>
-  transaction(store, async (connection) => {
-    void connection.rows("select set_config('lock_timeout', '5s', true)");
+  erasing(store, async (connection) => {
     const digests = digestsOf(messages);
     const entries = messages.flatMap(({ digest, entry }) => (digest === undefined ? (entry ?? []) : []));
     const ignored = messages.flatMap((one) => one.ignored ?? []);
-    const reached = await lockTargets(connection, { digests, entries, effects: [], named: [] });
+    const reached = await lockTargets(connection, { digests, entries, discard });
     const locked = withoutOthers(reached, messages);
     const requested = (await requestedWith(connection, digests)).filter(({ isShared }) => !isShared);
     const others = [
@@ -83,13 +93,7 @@ export const erasePart = (
       ...requested.flatMap((one) => one.effects),
     ];
     const bundled = effects.filter(({ digest }) => digest === undefined);
-    const unsent = await unsentEffects(connection, {
-      digests,
-      entries,
-      effects: others,
-      named: [],
-      reachesHistory,
-    });
+    const unsent = await unsentEffects(connection, { digests, entries, effects: others, reachesHistory });
     const isUnsent = new Set(unsent.map(({ digest }) => digest));
 
     const kept = new Map<string | undefined, EraseLeft["reason"]>();
@@ -123,7 +127,7 @@ export const erasePart = (
       digests: digests.filter((digest) => going.has(digest)),
       entries: entries.filter((entry) => going.has(entry)),
       effects: others.filter((effect) => !isUnsent.has(effect)),
-      named: [],
+      applied: messages.flatMap((one) => one.applied ?? []),
       ignored,
       reachesHistory,
       decision: await insertDecision(connection, decider, {
@@ -154,9 +158,8 @@ const mentions = (value: string): string =>
   `(strpos(lower((${value}) collate "default"), lower($1::text)) > 0 or ${value} = $2::text)`;
 
 /** A scan. An earlier decision may have chosen messages by the same text or key. */
-const eraseFiltersSql = `
-update inbox.decision d
-   set subject = d.subject || (select jsonb_object_agg(f, 'erased'::text) from unnest('{text,key}'::text[]) f where d.subject -> f is not null)
+const filtersSql = `
+select d.id::text as id, d.subject ->> 'text' as text, d.subject ->> 'key' as key from inbox.decision d
  where ${mentions("d.subject ->> 'text'")} or ${mentions("d.subject ->> 'key'")}`;
 
 /** As `advance_key` does when a worker next looks: whoever stores a message behind a key holds its row, so lock first, and look then. */
@@ -171,7 +174,15 @@ delete from inbox.parked_key k
 export const eraseMentions = ({ store, names }: Place, { text, key }: EraseSearch): Promise<unknown> =>
   transaction(store, async (connection) => {
     const values = [comparable(text), storableKey(key)];
-    void connection.rows(eraseFiltersSql, values);
+    const search = text === undefined ? undefined : textSearch(text, ignore);
+    const ids = (await connection.rows<Record<"id" | "text" | "key", string>>(filtersSql, values))
+      .filter(
+        (one) =>
+          (key && one.key === values[1]) ||
+          search?.({ payload: [one.text, one.key].join("\n") }) !== "absent",
+      )
+      .map(({ id }) => id);
+    void connection.rows(eraseFilters(among("$1", "bigint")), [numberArray(ids)]);
     const keys = await connection.rows(lockKeysSql, [...values, textArray(names)]);
     return connection.rows(freeKeysSql, [JSON.stringify(keys)]);
   });

@@ -1,5 +1,7 @@
-import { InboxError } from "../../errors.ts";
+import { hasCode, InboxError } from "../../errors.ts";
+import { familyOf } from "../../message/descent.ts";
 import type { Identity } from "../../message/message.ts";
+import { printable, showList } from "../../util/show-value.ts";
 import { hexArray, numberArray, textArray } from "../array.ts";
 import { inHandOfCaller } from "../built-work.ts";
 import { onlyValue, transaction, undone, type Connection, type StoreCore } from "../connection.ts";
@@ -7,8 +9,7 @@ import { lookAgain } from "../queue/parked.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { ignoredDigestSql } from "../ledger/ignored.ts";
-import { eraseEffectHistory, keptEffects, lockEffectHistory } from "./erase-effect-history.ts";
-import { requestedWith } from "./requested-with.ts";
+import { effectsOf } from "./requested-with.ts";
 
 /** An effect to which the handler gave an id. */
 export interface ErasedEffect {
@@ -25,7 +26,7 @@ export interface EraseRequest {
   readonly digest: string;
   /** Erases a message that is not processed yet, too. It is discarded. */
   readonly discard: boolean;
-  /** Effects of the message to which its handler gave ids. The others are found by the message. */
+  /** All effects of the message to which its handler gave ids, if its transaction does not show them. */
   readonly effects: readonly ErasedEffect[];
   /** Counts what would be erased, and erases nothing. */
   readonly dryRun: boolean;
@@ -45,6 +46,8 @@ export interface Erased {
   readonly effects: number;
   /** Rows of the history. Missing if there was none. */
   readonly history?: number;
+  /** How many effects were left, because they may be another message's. Name this message's in `effects`. Missing if none. */
+  readonly sharedEffects?: number;
   /** Set if the database role may not read and update the table `inbox_history`, so that the message may still be there. */
   readonly lacksHistoryRights?: true;
 }
@@ -95,16 +98,40 @@ const siblingsSql = (table: string): string => `
 select distinct ${hexOf("digest")} as digest from ${table}
  where digest between rpad(left($1::text, 20), 32, '0')::uuid and rpad(left($1::text, 20), 32, 'f')::uuid and message_id = $2::text`;
 
+/** By `quarantine_digest`. The repair of a conflict makes another message. */
+const repairedSql = `
+select ${hexOf("q.repaired_digest")} as digest from inbox.quarantine q
+ where q.digest = $1::text::uuid and q.repaired_digest is not null and q.code <> 'payload-conflict'`;
+
 const historyRightsSql =
   "select has_table_privilege('inbox.inbox_history', 'select') and has_table_privilege('inbox.inbox_history', 'update') as may";
 
 const isDerived = "left(e.message_id, 33) in (select d || '-' from unnest($1::text::text[]) d)";
 
 /** Effects that the handler requested. Without an id from the handler they begin with the digest of the message. */
-const isEffect = `
-       starts_with(e.queue, '>')
-   and (${isDerived} or e.digest ${among("$4")}
-        or (e.queue, e.message_id) in (select * from unnest($2::text::text[], $3::text::text[])))`;
+const isEffect = `starts_with(e.queue, '>') and (${isDerived} or e.digest ${among("$2")})`;
+
+/** By a range of `inbox_history_time`, because the queue of each destination begins with ">". */
+const inEffectHistory = `e.consumer >= '>' and e.consumer < '?' and e.headers is not null`;
+const isKeptEffect = `${inEffectHistory} and (${isDerived} or e.digest ${among("$2")})`;
+
+const hasBody =
+  "(e.payload is not null or e.headers <> '{}' or coalesce(e.last_error, e.message_key, e.message_type) is not null)";
+const hasReason = "(e.error <> 'erased' or e.original_headers is not null)";
+const hasAnswer = "(e.result is not null and e.outcome <> 'failed' or e.error is not null)";
+const effectName = "e.digest, e.tenant, e.producer, e.message_id";
+
+/** Scans. It also finds effects by the queues and ids in parameters 3 and 4. */
+const storedEffectsSql = (reachesHistory: boolean): string => `
+select ${hexOf("e.digest")} as digest, e.tenant, e.producer, bool_or(e.holds) as "hasContent", bool_or(e.named) as "isNamed",
+       bool_or(e.message_id ~ '^[0-9a-f]{32}-[0-9]+$') as "isDerived", e.producer in (select k.consumer from inbox.retention k) as "isOfConsumer"
+  from (select e.*, (e.queue, e.message_id) in (select * from unnest($3::text::text[], $4::text::text[])) as named
+          from (select e.queue, ${effectName}, ${hasBody} as holds from inbox.waiting e
+                union all select e.queue, ${effectName}, ${hasReason} from inbox.quarantine e
+                union all select e.queue, ${effectName}, ${hasAnswer} from inbox.attempt e
+                ${reachesHistory ? `union all select e.consumer, ${effectName}, true from inbox.inbox_history e where ${inEffectHistory}` : ""}) e) e
+ where e.named or ${isEffect}
+ group by e.digest, e.tenant, e.producer`;
 
 /** Scans of what waits, and of the bundles. */
 const unsentSql = `
@@ -137,7 +164,7 @@ select g.position, g.digest, 'discarded', g.stored_at, g.attempts, 0, g.queue, g
 const eraseBodies = (which: string): string => `
 update inbox.waiting e
    set payload = null, headers = '{}', payload_key_id = null, message_key = null, message_type = null, last_error = null
- where ${which} and (e.payload is not null or e.headers <> '{}' or coalesce(e.last_error, e.message_key, e.message_type) is not null)
+ where ${which} and ${hasBody}
 returning 1`;
 
 const eraseEntries = (which: string): string => `
@@ -145,21 +172,29 @@ update inbox.quarantine e
    set original_payload = null, original_headers = null, original_key_id = null, payload_bytes = 0, raw_identity = null,
        error = 'erased', error_shape = 'erased', message_key = null, message_type = null, repaired_headers = null,
        repaired_payload = null, repaired_key_id = null
- where ${which} and (e.error <> 'erased' or e.original_headers is not null)
+ where ${which} and ${hasReason}
 returning 1`;
 
 /** By primary keys. */
 const eraseBodiesSql = eraseBodies(`e.position ${among("$1", "bigint")}`);
 const eraseEntriesSql = eraseEntries(`e.id ${among("$1", "bigint")}`);
 
-/** By primary key. The rows stay, so that a repeat does not bring the message back. See `Targets.ignored` for the last two parameters. */
-const eraseHistorySql = `
-update inbox.inbox_history h
+/** The rows stay, so that a repeat does not bring the message back. */
+const eraseHistory = (which: string): string => `
+update inbox.inbox_history e
    set payload = null, headers = null, payload_key_id = null, message_key = null, message_type = null, message_time = null
- where h.digest ${among("$1")} and h.headers is not null
-   and ($2::text is null or h.outcome = 'ignored' and ${hexOf("h.digest")} || h.fingerprint_mode ${among("$2", "text")}
-        or h.digest ${among("$3")} and (h.outcome = 'applied' or strpos(h.fingerprint_mode, '/(scope)') = 0))
+ where ${which}
 returning 1`;
+
+/** By primary key. See `Targets.ignored` for parameters 2 and 3, and `Targets.applied` for 4. */
+const eraseHistorySql = eraseHistory(`e.digest ${among("$1")} and e.headers is not null
+   and ($2::text is null or e.outcome = 'ignored' and ${hexOf("e.digest")} || e.fingerprint_mode ${among("$2", "text")}
+        or e.digest ${among("$3")} and (e.outcome = 'applied' or strpos(e.fingerprint_mode, '/(scope)') = 0))
+   and (e.outcome <> 'applied' or ${hexOf("e.digest")} || encode(e.fingerprint, 'hex') ${among("$4", "text")}
+        or ${hexOf("e.digest")} not in (select left(a, 32) from unnest($4::text::text[]) a))`);
+
+/** A resend could otherwise copy a body between the look for unsent effects and the erasure. */
+const lockEffectHistorySql = `select from inbox.inbox_history e where ${isKeptEffect} order by e.digest for update`;
 
 /** By primary key. A duplicate request then gets the answer of a message without a response. */
 const eraseResponseSql = `delete from inbox.response r where r.digest ${among("$1")} returning 1`;
@@ -175,23 +210,29 @@ const eraseEffectsSql = [
   eraseEntries(isEffect),
   `
 update inbox.attempt e set result = case when e.outcome = 'failed' then e.result end, error = null
- where ${isEffect} and (e.result is not null and e.outcome <> 'failed' or e.error is not null)
+ where ${isEffect} and ${hasAnswer}
 returning 1`,
 ];
 
 /** Relays report the last error of each destination. By the new mark, a running relay learns that it must forget the text: see `reportDestinations`. */
 const eraseReportsSql = `
 update inbox.worker w
-   set report = w.report || jsonb_build_object('erased', $5::text)
+   set report = w.report || jsonb_build_object('erased', $3::text)
                 || case when w.report -> 'lastError' is null then '{}' else '{"lastError": "erased"}' end::jsonb
- where w.queue in (select e.queue from inbox.attempt e where ${isEffect} and e.outcome <> 'sent')`;
+ where (w.id, w.queue) in (select o.id, o.queue from inbox.worker o
+                            where o.queue in (select e.queue from inbox.attempt e where ${isEffect} and e.outcome <> 'sent')
+                            order by o.id, o.queue for update)`;
 
-/** A decision about many entries keeps its filter, which may quote an error or name a key. A scan of quarantine. */
-const eraseFiltersSql = `
+/** A decision about many entries keeps its filter, which may quote an error or name a key. */
+export const eraseFilters = (ids: string): string => `
 update inbox.decision d
    set subject = d.subject || (select jsonb_object_agg(f, 'erased'::text) from unnest('{text,key}'::text[]) f where d.subject -> f is not null)
- where coalesce(d.subject -> 'text', d.subject -> 'key') is not null
-   and d.id in (select e.decision_id from inbox.quarantine e where e.id ${among("$5", "bigint")} or ${isEffect})`;
+ where coalesce(d.subject -> 'text', d.subject -> 'key') is not null and d.id ${ids}`;
+
+/** A scan of quarantine. */
+const eraseFiltersSql = eraseFilters(
+  `in (select e.decision_id from inbox.quarantine e where e.id ${among("$3", "bigint")} or ${isEffect})`,
+);
 
 /**
  * Erases everything that the tables hold of a message except that it was there, and records who decided it. Rejects with
@@ -203,12 +244,21 @@ export async function erase(store: StoreCore, request: EraseRequest, decider: De
       "decision-needs",
       "A handler cannot erase its own message. Erase it after the commit.",
     );
-  return transaction(store, async (connection) => {
-    void connection.rows("select set_config('lock_timeout', '5s', true)");
+  return erasing(store, async (connection) => {
     const erased = await eraseIn(connection, request, decider);
     return request.dryRun ? undone(erased) : erased;
   });
 }
+
+/** Runs the transaction of an erasure. For 30 seconds, it begins again if it does not get a lock: see `lockTargets`. */
+export const erasing: typeof transaction = async (store, work) => {
+  for (const end = performance.now() + 30_000; ;)
+    try {
+      return await transaction(store, work);
+    } catch (error) {
+      if (!hasCode(error, "55P03") || performance.now() > end) throw error;
+    }
+};
 
 async function eraseIn(
   connection: Connection,
@@ -220,18 +270,9 @@ async function eraseIn(
   for (const table of ["inbox.ledger", "inbox.attempt", ...(reachesHistory ? ["inbox.inbox_history"] : [])])
     for (const row of await connection.rows<{ digest: string }>(siblingsSql(table), [digest, identity.id]))
       digests.add(row.digest);
-  const requested = async (): Promise<string[]> =>
-    (await requestedWith(connection, [...digests])).flatMap((one) => (one.isShared ? [] : one.effects));
-  const inHistory = reachesHistory ? await keptEffects(connection, requested) : [];
-  const targets = {
-    digests: [...digests],
-    entries: [],
-    effects: inHistory,
-    named: effects,
-    tenant: identity.tenant,
-    reachesHistory,
-  };
-  const locked = await lockTargets(connection, targets);
+  for (const row of await connection.rows<{ digest: string }>(repairedSql, [digest])) digests.add(row.digest);
+  const message = { digests: [...digests], entries: [], reachesHistory };
+  const locked = await lockTargets(connection, { ...message, discard });
   const known = await connection.rows(knownSql, [digest]);
   const kept = reachesHistory ? await connection.rows(keptSql, [digest]) : [];
   if (known.length + kept.length + locked.entries.length + locked.bodies.length === 0) {
@@ -248,17 +289,31 @@ async function eraseIn(
         "add --discard, or discard: true.",
     );
   }
+  const { own, possible } = await effectsOf(connection, message);
+  const stored = await storedEffects(connection, { digests: [], effects: possible, reachesHistory }, effects);
+  // Other tenants and consumers may use the same id.
+  const named = stored.filter(({ isNamed, digest, tenant, producer, isOfConsumer }) => {
+    const isNear = isNamed && possible.includes(digest);
+    const fitsTenant = tenant === "" || tenant === identity.tenant || (isNear && identity.tenant === "");
+    return isNamed && fitsTenant && (isNear || !isOfConsumer || producer === familyOf(consumer));
+  });
+  const targets = { ...message, effects: [...own, ...named.map((one) => one.digest)] };
   const unsent = await unsentEffects(connection, targets);
   if (unsent.length > 0) {
+    const names = showList(unsent.map(({ destination, id }) => printable(`${destination}/${id}`)));
     throw new InboxError(
       "decision-needs",
-      `${unsent.length} effects of the message are not sent yet. Wait until they are, or discard them.`,
+      `${unsent.length} effects of the message are not sent yet: ${names}. Wait until they are, or cancel or discard them.`,
     );
   }
   const decided = { kind: "erase", queue: consumer, subject: { ...identity }, matched: 1 };
   const decision = await insertDecision(connection, decider, decided);
-  const erased = await eraseLocked(connection, { ...targets, decision }, locked);
-  return reachesHistory ? erased : { ...erased, lacksHistoryRights: true };
+  const sharedEffects = named.length > 0 ? 0 : stored.filter((one) => !one.isNamed && isDoubtful(one)).length;
+  return {
+    ...(await eraseLocked(connection, { ...targets, decision }, locked)),
+    ...(sharedEffects > 0 && { sharedEffects }),
+    ...(!reachesHistory && { lacksHistoryRights: true }),
+  };
 }
 
 /** What to erase. Each statement runs once for all of it. */
@@ -269,9 +324,9 @@ export interface Targets {
   readonly entries: readonly string[];
   /** The digests of effects, besides those whose ids follow from the messages. */
   readonly effects: readonly string[];
-  readonly named: readonly ErasedEffect[];
-  /** The tenant of the message that has requested the named effects. Other tenants may use the same ids. */
-  readonly tenant?: string;
+  readonly reachesHistory: boolean;
+  /** Without ids, several events may be applied under one digest. A digest that begins one of these loses only the fingerprints that follow it here. */
+  readonly applied?: readonly string[];
   /**
    * Ignored events that a vendor has given one id keep that id in the history. If this is set, only those with these digests and
    * fingerprint modes are erased.
@@ -285,47 +340,73 @@ export interface Locked {
   readonly bodies: readonly Body[];
 }
 
-/** Locks the rows of messages, so that nobody processes them or decides about them. */
-export async function lockTargets(connection: Connection, targets: Targets): Promise<Locked> {
+/**
+ * Locks the rows of messages against workers and decisions, in their order. Workers lock a slot first, and relays lock a history in the order
+ * of their effects. So each later lock of the erasure gives way before PostgreSQL looks for a deadlock.
+ */
+export async function lockTargets(
+  connection: Connection,
+  targets: Pick<Targets, "digests" | "entries"> & { readonly discard: boolean },
+): Promise<Locked> {
   const [digests, unnamed] = [hexArray(targets.digests), numberArray(targets.entries)];
+  void connection.rows("set local lock_timeout = '5s'");
   const entries = await connection.rows<Entry>(lockEntriesSql, [digests, unnamed]);
   const isUnnamed = new Set(targets.entries);
   const positions = [entries, entries.filter(({ id }) => isUnnamed.has(id))].map(positionsOf);
-  return { entries, bodies: await connection.rows<Body>(lockBodiesSql, [digests, ...positions]) };
+  const bodies = await connection.rows<Body>(lockBodiesSql, [digests, ...positions]);
+  void connection.rows("set local lock_timeout = '200ms'");
+  const discarded = bodies.flatMap(({ position, isDiscarded }) => (isDiscarded ? [] : position));
+  if (targets.discard) await lookAgain(connection, discarded);
+  return { entries, bodies };
 }
 
 /** The effects of the targets that are still to be sent, or wait for a decision. */
 export async function unsentEffects(
   connection: Connection,
-  targets: Targets & { readonly reachesHistory: boolean },
+  targets: Targets,
 ): Promise<readonly UnsentEffect[]> {
-  if (targets.reachesHistory) await lockEffectHistory(connection, historyValues(targets));
+  if (targets.reachesHistory) await connection.rows(lockEffectHistorySql, effectValues(targets));
   return connection.rows(unsentSql, effectValues(targets));
 }
+
+type StoredEffect = Readonly<
+  Record<"digest" | "tenant" | "producer", string> &
+    Record<"hasContent" | "isNamed" | "isDerived" | "isOfConsumer", boolean>
+>;
+
+/** What the tables have of the targets' effects, and of those with these names. It locks nothing. */
+export async function storedEffects(
+  connection: Connection,
+  targets: Omit<Targets, "entries">,
+  named: readonly ErasedEffect[] = [],
+): Promise<readonly StoredEffect[]> {
+  if (targets.digests.length + targets.effects.length + named.length === 0) return [];
+  const names = [named.map(({ destination }) => destinationQueue(destination)), named.map(({ id }) => id)];
+  return connection.rows(storedEffectsSql(targets.reachesHistory), [
+    ...effectValues(targets),
+    ...names.map((one) => textArray(one)),
+  ]);
+}
+
+/** Whether an effect has something to erase, and an id that does not show its message. */
+export const isDoubtful = ({ hasContent, isDerived }: StoredEffect): boolean => hasContent && !isDerived;
 
 /** A role that was made for an earlier release may have no rights on the history. */
 export const mayEraseHistory = (connection: Connection): Promise<boolean> =>
   onlyValue(connection.rows(historyRightsSql));
 
-const effectValues = ({ digests, named, effects }: Targets): readonly string[] => [
+const effectValues = ({ digests, effects }: Omit<Targets, "entries">): string[] => [
   hexArray(digests),
-  textArray(named.map(({ destination }) => destinationQueue(destination))),
-  textArray(named.map(({ id }) => id)),
   hexArray(effects),
-];
-
-const historyValues = (targets: Targets): readonly string[] => [
-  ...effectValues(targets),
-  targets.tenant ?? "",
 ];
 
 /** Discards those of the locked messages that are not processed yet, and erases all of them. None of their effects may be unsent. */
 export async function eraseLocked(
   connection: Connection,
-  targets: Targets & { readonly reachesHistory: boolean; readonly decision: string },
+  targets: Targets & { readonly decision: string },
   { entries, bodies }: Locked,
 ): Promise<Erased> {
-  const { decision, digests, ignored } = targets;
+  const { decision, digests, ignored, applied = [] } = targets;
   const open = entries.filter((entry) => entry.open);
   const waiting = bodies.filter(({ waits }) => waits);
   if (open.length > 0) await connection.rows(discardEntriesSql, [decision, idsOf(open)]);
@@ -341,13 +422,16 @@ export async function eraseLocked(
   let erasedEffects = 0;
   for (const sql of eraseEffectsSql) erasedEffects += await count(sql, named);
   await connection.rows(eraseFiltersSql, [...named, idsOf(entries)]);
-  await connection.rows(eraseReportsSql, [...named, decision]);
   const inHistory = hexArray([...digests, ...(ignored ?? []).map((name) => name.slice(0, 32))]);
   const history = targets.reachesHistory
-    ? (await count(eraseHistorySql, [inHistory, ignored && textArray(ignored), hexArray(digests)])) +
-      (await eraseEffectHistory(connection, historyValues(targets)))
+    ? (await count(eraseHistorySql, [
+        inHistory,
+        ignored && textArray(ignored),
+        hexArray(digests),
+        textArray(applied),
+      ])) + (await count(eraseHistory(isKeptEffect), named))
     : 0;
-  return {
+  const erased = {
     bodies: await count(eraseBodiesSql, [positionsOf(bodies)]),
     quarantine: await count(eraseEntriesSql, [idsOf(entries)]),
     responses: await count(eraseResponseSql, [hexArray(digests)]),
@@ -357,6 +441,9 @@ export async function eraseLocked(
     effects: erasedEffects,
     ...(history > 0 && { history }),
   };
+  // Last, because a relay's next report waits for the commit.
+  await connection.rows(eraseReportsSql, [...named, decision]);
+  return erased;
 }
 
 interface UnsentEffect extends ErasedEffect {

@@ -2,7 +2,7 @@ import { storableKey } from "../../message/check-message.ts";
 import { scopeIn } from "../../message/id-scope.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Identity } from "../../message/message.ts";
-import { textSearch } from "../../message/text-search.ts";
+import { textSearch, type SearchedBody } from "../../message/text-search.ts";
 import { textArray } from "../array.ts";
 import type { InHand } from "../built-work.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
@@ -17,7 +17,7 @@ import { hasValue, soughtValue } from "../decoded-values.ts";
 
 /** Which messages to erase. Give at least one part. All that are given must match. */
 export interface EraseSearch {
-  /** A text in the payload, the headers or the key, in upper or lower case. */
+  /** A text in the payload, the headers or the key, in upper or lower case. It does not match inside a longer address, number or word. */
   readonly text?: string | undefined;
   /** The whole key. With the store of a consumer that has `decodeJsonValues`, also the key that its handler sees. */
   readonly key?: string | undefined;
@@ -53,6 +53,8 @@ export interface Match {
   readonly positions?: readonly string[];
   /** See `Targets.ignored`. */
   readonly ignored?: string;
+  /** See `Targets.applied`. */
+  readonly applied?: readonly string[];
   readonly entry?: string | undefined;
   readonly id: string | undefined;
 }
@@ -72,6 +74,8 @@ export interface Matches {
   readonly effects: Map<string, Match>;
   /** Errors that quote the text, as they are stored, and whose they are. One error may fail a batch, so the message may be another customer's. */
   readonly errors: { readonly error: string; readonly of: string }[];
+  /** All that have the text, if only inside a longer address, number or word. */
+  readonly containing: Map<string, Match>;
   /** The ids of the messages in the caller's hand that match, and of which something outlasts its commit. */
   readonly inHand: Set<string>;
   /** The stored keys that have matched once they were decoded. */
@@ -141,6 +145,7 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
     messages: new Map(),
     effects: new Map(),
     errors: [],
+    containing: new Map(),
     inHand: new Set(),
     encodedKeys: new Set(),
     undecoded: new Set(),
@@ -149,21 +154,29 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
   const held = new Map(place.inHand?.items.map(({ digest, message }) => [digest, message]));
   // Errors are erased by their text, so erasing one of these would wait for the caller. Each maps to the id of its message.
   const lockedErrors = new Map<string, string>();
-  const search = text === undefined ? undefined : textSearch(text);
+  let searched: Match | undefined;
+  const onPart = () =>
+    searched && found.containing.set(searched.digest ?? searched.entry ?? searched.id ?? "", searched);
+  const search = text === undefined ? undefined : textSearch(text, onPart);
+  const lookIn = (body: SearchedBody, match: Match | undefined) => ((searched = match), search!(body));
 
   const copiesOf = (identity: Identity): readonly string[] =>
     place.corrections.map((name) => identityDigest(name, identity));
 
   function add(name: string, match: Match, position?: string): void {
-    const positions = (found.messages.get(name)?.positions ?? []).concat(position ?? []);
-    found.messages.set(name, { ...match, positions });
+    const { positions = [], applied = [] } = found.messages.get(name) ?? {};
+    found.messages.set(name, {
+      ...match,
+      positions: positions.concat(position ?? []),
+      applied: applied.concat(match.applied ?? []),
+    });
   }
 
-  async function quotes(stored: string | undefined): Promise<boolean> {
+  async function quotes(stored: string | undefined, match: Match): Promise<boolean> {
     if (search === undefined || stored === undefined) return false;
     const payload = await store.sealer.openText(stored);
     if (payload === stored || !payload.startsWith("(encrypted with the payload key "))
-      return search({ payload }) === "found";
+      return lookIn({ payload }, match) === "found";
     unreadable.keyMissing++;
     return false;
   }
@@ -187,13 +200,14 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
   async function matches(
     row: Pick<Row, "id" | "key">,
     open: () => Promise<Body | Unreadable>,
+    match?: Match,
   ): Promise<boolean> {
-    if (search === undefined || row.id === text || search({ payload: row.key ?? null }) === "found")
+    if (search === undefined || row.id === text || lookIn({ payload: row.key ?? null }, match) === "found")
       return true;
     const body = await open();
     if (body === "key-missing" || body === "damaged") unreadable[body === "damaged" ? body : "keyMissing"]++;
     if (typeof body === "string") return false;
-    const result = search({ ...body, headers: { ...body.headers, ":delivery": body.delivery ?? "" } });
+    const result = lookIn({ ...body, headers: { ...body.headers, ":delivery": body.delivery ?? "" } }, match);
     if (result === "not-text") unreadable.notText++;
     return result === "found";
   }
@@ -201,12 +215,12 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
   async function look(row: Row): Promise<void> {
     const { queue, digest, owner, entry, id, error } = row;
     const isEffect = queue.startsWith(">");
-    const isMatch =
-      (await matches(row, () => bodyOf(store, row))) ||
-      (await quotes(row.note)) ||
-      (!isEffect && hasDecodedId(id));
-    const isQuoted = error !== undefined && (await quotes(error));
     const [of, match] = [digest ?? entry, { queue, digest, owner, entry, id }];
+    const isMatch =
+      (await matches(row, () => bodyOf(store, row), match)) ||
+      (await quotes(row.note, match)) ||
+      (!isEffect && hasDecodedId(id));
+    const isQuoted = await quotes(error, match);
     if (digest !== undefined && held.has(digest)) {
       // The commit deletes the row that waits, but neither an attempt nor an entry of quarantine.
       const waits = owner !== undefined && entry === undefined;
@@ -242,22 +256,24 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
     ))
       for (const entry of entries) {
         const { digest, messageId: id, outcome } = entry.row;
-        const { mode } = entry.fingerprint;
-        const named = { id, key: entry.row.key };
+        const { mode, digest: print } = entry.fingerprint;
+        const named = { queue, digest, id, key: entry.row.key };
         if (!hasKey(named)) continue;
-        if (!(await matches(named, () => entry.open())) && !hasDecodedId(id)) continue;
+        if (!(await matches(named, () => entry.open(), named)) && !hasDecodedId(id)) continue;
+        const applied = outcome === "applied" ? [digest + print] : [];
         // It was ignored or applied before.
         if (held.has(digest)) found.inHand.add(id);
         // A fingerprint by bytes stores no scope, so the id may be another event's too.
         else if (outcome === "applied" || (scopeIn(mode) === undefined && mode !== "b"))
-          add(digest, { queue, digest, id, copies: copiesOf({ ...entry.row, id }) });
+          add(digest, { queue, digest, id, copies: copiesOf({ ...entry.row, id }), applied });
         else found.messages.set(digest + mode, { queue, digest: undefined, ignored: digest + mode, id });
       }
   if (place.reachesHistory && place.isWhole)
     for await (const entry of effectsInHistories(place, { text, key, tenant })) {
       const { digest, destination, messageId: id } = entry.row;
-      if (await matches({ id, key: entry.row.key }, () => entry.open()))
-        found.effects.set(digest, { queue: destinationQueue(destination!), digest, id });
+      const match = { queue: destinationQueue(destination!), digest, id };
+      if (await matches({ id, key: entry.row.key }, () => entry.open(), match))
+        found.effects.set(digest, match);
     }
   for (const { error, of } of found.errors)
     if (lockedErrors.has(error) && !found.messages.has(of)) found.inHand.add(lockedErrors.get(error)!);

@@ -1,7 +1,8 @@
 import type { Identity } from "../../message/message.ts";
 import { textArray } from "../array.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
-import { mayEraseHistory } from "./erase.ts";
+import { hexOf, mayEraseHistory, storedEffects } from "./erase.ts";
+import { effectsOf } from "./requested-with.ts";
 
 const isMessage = (row: string): string =>
   `${row}.tenant = $1::text and ${row}.producer = $2::text and ${row}.message_id = $3::text`;
@@ -13,24 +14,42 @@ select w.queue as consumer from inbox.waiting w
 union
 select q.queue from inbox.quarantine q
  where (${isMessage("q")} or q.repaired_digest = inbox.digest_of(q.queue, $1::text, $2::text, $3::text))
-   and not starts_with(q.queue, '>') and coalesce(q.original_payload, q.repaired_payload) is not null
+   and not starts_with(q.queue, '>') and (coalesce(q.original_payload, q.repaired_payload) is not null or q.error <> 'erased')
 union
 select r.consumer from inbox.retention k
   join inbox.response r on r.digest = inbox.digest_of(k.consumer, $1::text, $2::text, $3::text)
-order by 1`;
+union
+select a.queue from inbox.retention k
+  join inbox.attempt a on a.digest = inbox.digest_of(k.consumer, $1::text, $2::text, $3::text) and a.error <> 'erased'`;
+
+/** By a scan of a small table. */
+const digestsSql = `
+select distinct k.consumer, ${hexOf("inbox.digest_of(k.consumer, $1::text, $2::text, $3::text)")} as digest from inbox.retention k where k.consumer not in ('', '>')`;
 
 /** By primary key, for each consumer that has a history. */
 const inHistorySql = `
 select h.consumer from inbox.inbox_history h
  where h.digest = any (array(select inbox.digest_of(c, $1::text, $2::text, $3::text) from unnest($4::text::text[]) c)) and h.headers is not null`;
 
-/** The consumers that have the payload of a message, or a response to it. */
+/** The consumers that have the payload of a message, a response to it, or something of its errors or effects. */
 export const keptBy = (store: StoreCore, { tenant, producer, id }: Identity): Promise<readonly string[]> =>
   transaction(store, async (connection) => {
     const consumers = async (sql: string, values?: readonly string[]): Promise<string[]> =>
       (await connection.rows<{ readonly consumer: string }>(sql, values)).map(({ consumer }) => consumer);
     const found = await consumers(keptSql, [tenant, producer, id]);
-    if (!(await mayEraseHistory(connection))) return found;
+    const reachesHistory = await mayEraseHistory(connection);
+    for (const { consumer, digest } of await connection.rows<Record<"consumer" | "digest", string>>(
+      digestsSql,
+      [tenant, producer, id],
+    )) {
+      const message = { digests: [digest], reachesHistory };
+      const effects = await storedEffects(connection, {
+        ...message,
+        effects: (await effectsOf(connection, message)).own,
+      });
+      if (effects.some(({ hasContent }) => hasContent)) found.push(consumer);
+    }
+    if (!reachesHistory) return [...new Set(found)].sort();
     const keeping = textArray(
       await consumers("select consumer from inbox.history_routes() where not starts_with(consumer, '>')"),
     );

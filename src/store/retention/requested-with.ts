@@ -29,3 +29,28 @@ select a.messages, f.effects, a.shared as "isShared"
 /** The effects that were requested together with messages. */
 export const requestedWith = (connection: Connection, digests: readonly string[]): Promise<Requested[]> =>
   connection.rows(requestedSql, [hexArray(digests)]);
+
+/** Scans, if there is such a message. A route may keep no ids, or keep them for a shorter time than its history. */
+const nearSql = `
+select replace(f.digest::text, '-', '') as digest
+  from (select f.digest, f.requested_at as at from inbox.effect f
+        union all select h.digest, h.handled_at from inbox.inbox_history h where h.consumer >= '>' and h.consumer < '?') f
+ where date_trunc('minute', f.at) in (
+         select date_trunc('minute', h.handled_at) + n * interval '1 minute' from inbox.inbox_history h, generate_series(-1, 1) n
+          where h.digest in (select unnest($1::text::uuid[])) and h.outcome = 'applied'
+            and not exists (select from inbox.ledger m where m.digest = h.digest offset 0))`;
+
+/** The digests of the effects of messages. `possible`: they shared a transaction, or only a history has the time of the message. */
+export async function effectsOf(
+  tx: Connection,
+  { digests, reachesHistory }: { readonly digests: readonly string[]; readonly reachesHistory: boolean },
+): Promise<Record<"own" | "possible", readonly string[]>> {
+  const requested = await requestedWith(tx, digests);
+  const near = reachesHistory ? await tx.rows<{ digest: string }>(nearSql, [hexArray(digests)]) : [];
+  const own = requested.flatMap((one) => (one.isShared ? [] : one.effects));
+  const shared = requested.flatMap((one) => (one.isShared ? one.effects : []));
+  return {
+    own,
+    possible: [...new Set([...shared, ...near.map(({ digest }) => digest)]).difference(new Set(own))],
+  };
+}

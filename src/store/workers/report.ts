@@ -24,7 +24,7 @@ export interface RelayReport {
 }
 
 /**
- * By primary key: one row for each destination of a relay. Without a new report it counts as gone after 30 seconds. After an erase, the relay
+ * By primary key, in the order of an erasure: one row for each destination. Without a new report it counts as gone after 30 seconds. After an erase, the relay
  * still sends the erased error, until it has read the answer to that report. So its errors are not stored until it confirms the erase in `forgot`.
  */
 const reportSql = `
@@ -32,6 +32,7 @@ insert into inbox.worker as w (id, queue, lease_until, closed_at, report)
 select $1::text::uuid, r.queue, clock_timestamp() + interval '30 seconds',
        case when $4::boolean then clock_timestamp() end, r.report::jsonb
   from unnest($2::text::text[], $3::text::text[]) as r (queue, report)
+ order by r.queue collate "C"
 on conflict (id, queue, source) do update
    set lease_until = excluded.lease_until, closed_at = excluded.closed_at,
        report = (w.report - '{pausedForMs,lastSentMs,lastError,rateLimited}'::text[]) || excluded.report

@@ -148,7 +148,7 @@ test("erases what destinations answered to effects, but refuses while an effect 
   });
   await assert.rejects(
     admin.erase(consumer, identity("order-1"), ann),
-    /1 effects of the message are not sent yet/,
+    /2 effects of the message are not sent yet/,
   );
   // The relay has sent them; one answer quoted the body.
   await pool.query(
@@ -157,10 +157,7 @@ test("erases what destinations answered to effects, but refuses while an effect 
     [secret],
   );
   await pool.query("delete from waiting");
-  const effects = [{ destination: "email", id: "receipt-1" }];
-  assert.equal((await admin.erase(consumer, identity("order-1"), ann)).effects, 1);
-  assert.deepEqual(await leftIn(secret), ["attempt"]);
-  assert.equal((await admin.erase(consumer, identity("order-1"), ann, { effects })).effects, 1);
+  assert.equal((await admin.erase(consumer, identity("order-1"), ann)).effects, 2);
   assert.deepEqual(await leftIn(secret), []);
 });
 
