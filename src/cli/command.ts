@@ -1,9 +1,8 @@
 import { Command } from "commander";
 import { userInfo } from "node:os";
 import type { ConsumerChanges } from "../consumer/definition.ts";
-import { EntryRoutes } from "../consumer/entry-route.ts";
 import type { OpenConsumer } from "../consumer/open-consumer.ts";
-import { adminWith } from "../operate/admin.ts";
+import { createAdmin } from "../operate/admin.ts";
 import type { Admin } from "../operate/admin-types.ts";
 import type { Driver } from "../store/drivers/driver.ts";
 import { shapeOf } from "../store/drivers/shapes.ts";
@@ -111,10 +110,10 @@ export async function withStore<Result>(
   const { pool, description, parts, close } = await openPool(io, opening, options.changes);
   let server: HttpServer | undefined;
   try {
-    const { payloadKeys, redact, redactHeaders } = config;
+    const { payloadKeys, ...hidden } = config;
     const common = {
       payloadKeys,
-      [ownHidden]: { redact, redactHeaders },
+      [ownHidden]: { ...(parts && homeStore(parts.store).hidden), ...hidden },
       [ownHistories]: parts && homeStore(parts.store).histories,
       [ownRoutes]: parts && homeStore(parts.store).routes,
     };
@@ -137,7 +136,7 @@ export async function withStore<Result>(
     return await use({
       store,
       stores: isSchemaStores(parts?.store) ? parts.store : stores,
-      admin: adminWith({ store }, parts && new EntryRoutes(parts, store).checksOf),
+      admin: createAdmin({ store }),
       pool,
       parts,
       config,

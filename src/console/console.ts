@@ -13,8 +13,9 @@ import {
   required,
   type OptionRules,
 } from "../util/options/option-rules.ts";
+import { withoutConsumer } from "../message/hidden.ts";
 import { createLog, type Log, type Logger } from "../observe/log.ts";
-import { adminWith } from "../operate/admin.ts";
+import { createAdmin } from "../operate/admin.ts";
 import { createRedaction, refuseStrayLists } from "../operate/redact.ts";
 import { checkStore } from "../store/check-store.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
@@ -54,7 +55,7 @@ import { keyPage } from "./key-page.ts";
 import { decideResend, resendPage } from "./resend-page.ts";
 
 export interface ConsoleOptions {
-  /** A consumer's store hides what that consumer hides. With many schemas, the console begins with a list of them. */
+  /** A consumer's store shows only that consumer's payloads, and `postgres(pool)` shows none. With many schemas, the console begins with a list of them. */
   readonly store: Store | SchemaStores;
   /** Who sends a request, as your application knows it: a name, and `read` or `decide`. Return nothing for everyone else. */
   readonly who: Who;
@@ -203,13 +204,14 @@ interface Place {
 /** The console of one schema. With `stores`, its first page lists all schemas. */
 function consoleOf(
   options: ConsoleOptions,
-  store: Store,
+  given: Store,
   { stores, schemasPath, declared }: Place,
 ): (request: Request) => Promise<Response> {
-  checkStore(store);
+  checkStore(given);
+  const store = { ...given, hidden: given.hidden ?? withoutConsumer };
   const { who, basePath = "", title = "" } = options;
   const routes = declared && new EntryRoutes(declared.parts, store);
-  const admin = adminWith({ store }, routes?.checksOf);
+  const admin = createAdmin({ store });
   const redaction = createRedaction(store.hidden);
   const log = declared?.log ?? createLog(options.logger, store.sealer.seals);
   const ofAllVisits = { store, admin, redaction, routes, title, basePath, schemasPath };

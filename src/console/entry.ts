@@ -1,5 +1,6 @@
 import type { DryRun } from "../inbox/calls/dry-run.ts";
-import type { ShownEntry } from "../operate/show-entry.ts";
+import { isOwn } from "../message/hidden.ts";
+import { shownDiff, type ShownEntry } from "../operate/show-entry.ts";
 import { fateOf } from "../store/quarantine/fate.ts";
 import { countBehind } from "../store/queue/count-behind.ts";
 import { mayHaveArrived } from "../store/quarantine/may-have-arrived.ts";
@@ -69,7 +70,8 @@ async function otherPayload({ admin, now, ...visit }: Visit, shown: ShownEntry):
   const other = known?.quarantined.findLast((row) => row.id !== id && row.status === "open");
   const payload = other && (await admin.entry(other.id))?.body?.payload;
   if (other === undefined || payload === undefined) return undefined;
-  const { diff } = await admin.previewRepair(id, { payload, notArrived: true });
+  const own = (await admin.entry(id))?.body?.payload ?? null;
+  const diff = await shownDiff(visit.redaction.of(shown), own, payload);
   const otherLink = html`<a href="${link(visit, `entry/${other.id}`)}">entry ${other.id}</a>`;
   return diffTable("This id arrived twice, with different payloads", diff, [
     `This one, ${clock(shown.firstFailedAt, now)}`,
@@ -79,7 +81,7 @@ async function otherPayload({ admin, now, ...visit }: Visit, shown: ShownEntry):
 
 function payloadPart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): Html {
   const { id, status, body } = shown;
-  const command = commandLine(visit, ["quarantine", "show", id, "--payload"]);
+  const command = commandLine(visit, ["quarantine", "show", id, "--payload"], { module: "…" });
   const heading = bar(status === "repaired" ? "Payload as it arrived" : "Payload", command);
   if (body === undefined)
     return html`<section>${bar("Payload")}${empty("The payload is gone.", "It was processed, or deleted.")}</section>`;
@@ -91,7 +93,7 @@ function payloadPart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): H
   return html`<section>${bar(html`<label for="payload">Payload to retry with</label>`, command)}
 <textarea id="payload" name="payload" form="decide" rows="12" spellcheck="false" aria-describedby="hidden">
 ${exact(edited)}</textarea>
-<div class="bar under"><p class="dim" id="hidden">${text.includes("***") && `Hidden parts keep their values: leave "***" as it is.`}</p> <button form="decide" formnovalidate name="do" value="try">${routesFor(visit, shown) === undefined ? "Compare" : "Dry run"}</button></div></section>`;
+<div class="bar under"><p class="dim" id="hidden">${/"\*\*\*\d*:\//.test(text) && "A placeholder that begins with *** keeps its hidden value. Leave its text as it is, and move it with its item."}</p></div></section>`;
 }
 
 async function decidePart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): Promise<Html> {
@@ -103,34 +105,40 @@ async function decidePart(visit: Visit, shown: ShownEntry, sent: Sent | undefine
     html`<p class="dim">${counted(behind, "later message", mostBehind)} with the key ${short(key ?? "", 60)} ${behind === 1 ? "waits" : "wait"} for this, and ${behind === 1 ? "follows" : "follow"} in order.</p>`;
   if (me.may !== "decide")
     return html`<section class="panel"><h2>It needs a decision</h2>${waits}<p class="dim">You can read here, but not decide.</p></section>`;
+  const canRepair = isOwn(store.hidden, shown);
   const input = (label: string, name: string, usual = ""): Html =>
     html`<label>${label} <input name="${name}" value="${exact(sent?.form.get(name) ?? usual)}"${name === "why" && html` required`} maxlength="4096" autocomplete="off"></label>`;
   const isUnread = messageId === undefined && code === "malformed";
   // After a conflict, the other payload has mostly been applied under this id.
-  const needsId = (messageId === undefined && !isUnread) || code === "payload-conflict";
+  const needsId = canRepair && ((messageId === undefined && !isUnread) || code === "payload-conflict");
   // The destination may know the id of an effect already, so it never changes.
   const identity =
+    canRepair &&
     shown.consumer !== undefined &&
     html`<details${needsId && html` open`}><summary>${messageId === undefined ? "Give it an id" : "Change its id"}</summary>${input("Message id", "id", messageId)}${input("Producer", "producer", producer)}</details>`;
   const arrival =
+    canRepair &&
     shown.destination !== undefined &&
     (await mayHaveArrived(store, id)) &&
     html`<p>This effect may have arrived. Ask its destination before you change the payload.</p>
 <label class="pick"><input type="checkbox" name="not-arrived"${sent?.form.has("not-arrived") === true && html` checked`}> It has not arrived</label>`;
   const late = code === "late" ? "--late" : undefined;
-  // Without the module, the command would not read the repair with its route.
-  const module = visit.routes && "…";
-  return html`<form class="panel" id="decide" method="post" action="${link(visit, `entry/${id}`)}" aria-labelledby="decide-title">
-<h2 id="decide-title">Decide</h2>
+  const action = link(visit, `entry/${id}`);
+  // Enter presses the first button of a form, so each form begins with the button that its heading names.
+  return html`<form class="panel" id="decide" method="post" action="${action}" aria-labelledby="decide-title">
+<h2 id="decide-title">Retry</h2>
 ${route !== undefined && html`<p>Retry gives this message to the handler of the route <b>${route}</b>.</p>`}
 ${isUnread && html`<p>If you change nothing, Retry reads the delivery again with the format of its source.</p>`}
 ${late && html`<p>It may have been applied before its id was deleted. Find out first.</p>`}
 ${input(`Reason, recorded with your name (${me.name})`, "why")}
 ${identity}
 ${arrival}
-<div class="row"><button class="main" name="do" value="retry">Retry${route !== undefined && ` in ${route}`}</button> <button name="do" value="discard">Discard</button></div>
+<div class="row"><button class="main" name="do" value="retry">Retry${route !== undefined && ` in ${route}`}</button> ${canRepair && editable(shown.body?.payload) !== undefined && html`<button formnovalidate name="do" value="try">${routesFor(visit, shown) === undefined ? "Compare" : "Dry run"}</button>`}</div>
 ${waits}
-${longCommand(needsId ? commandLine(visit, ["quarantine", "repair", id], { id: "…", module, why: "…" }) : commandLine(visit, ["quarantine", "retry", id, late], { why: "…" }))}</form>`;
+${longCommand(needsId ? commandLine(visit, ["quarantine", "repair", id], { id: "…", module: "…", why: "…" }) : commandLine(visit, ["quarantine", "retry", id, late], { why: "…" }))}</form>
+<details${sent?.form.get("do") === "discard" && html` open`}><summary>Discard instead</summary><form class="panel" method="post" action="${action}" aria-label="Discard instead">
+${input(`Why you discard it, recorded with your name (${me.name})`, "why")}
+<div class="row"><button name="do" value="discard">Discard</button></div></form></details>`;
 }
 
 function entryFacts(visit: Visit, shown: ShownEntry): Html {

@@ -17,14 +17,18 @@ import type { Visit } from "./visit.ts";
 
 /** All viewers ask every few seconds, and the checks read much more than a page. */
 const checkEveryMs = 10_000;
-const checked = new WeakMap<Store, { readonly at: number; readonly findings: Promise<readonly Finding[]> }>();
+const checked = new WeakMap<
+  object,
+  { readonly at: number; readonly findings: Promise<readonly Finding[]> }
+>();
 
 function findingsOf(store: Store): Promise<readonly Finding[]> {
-  const last = checked.get(store);
+  // Each console has its own copy of the store, and the copies share their sealer.
+  const last = checked.get(store.sealer);
   if (last !== undefined && performance.now() - last.at < checkEveryMs) return last.findings;
   const findings = doctor(store);
-  checked.set(store, { at: performance.now(), findings });
-  findings.catch(() => checked.delete(store));
+  checked.set(store.sealer, { at: performance.now(), findings });
+  findings.catch(() => checked.delete(store.sealer));
   return findings;
 }
 

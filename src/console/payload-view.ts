@@ -15,6 +15,11 @@ const whyMissing = {
 export function payloadView(payload: ShownPayload): Html {
   const text = editable(payload);
   if (text !== undefined) return html`<pre class="payload" tabindex="0">${text}</pre>`;
+  if (payload.kind === "hidden" && payload.needsConsumer)
+    return empty(
+      "The payload is hidden.",
+      "Only a console that is given its consumer can show or repair it.",
+    );
   return empty(
     whyMissing[payload.kind],
     payload.kind === "none" ? "" : `It has ${counted(payload.bytes, "byte")}.`,

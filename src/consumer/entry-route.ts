@@ -3,7 +3,12 @@ import { InboxError, invalidOption } from "../errors.ts";
 import type { DryRun, DryRunOptions } from "../inbox/calls/dry-run.ts";
 import type { Message } from "../message/message.ts";
 import { showValue } from "../util/show-value.ts";
-import { repairedMessage, type RepairChecks, type RouteRepair } from "../operate/repair-message.ts";
+import {
+  repairedMessage,
+  type RepairChecks,
+  type RepairInput,
+  type RouteRepair,
+} from "../operate/repair-message.ts";
 import { homeName, isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { entrySource } from "../store/quarantine/entry-source.ts";
 import type { QuarantineEntry } from "../store/quarantine/find-entry.ts";
@@ -15,12 +20,14 @@ import type { OpenConsumer } from "./open-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
 import { repairByRoute } from "./route-repair.ts";
 
+type Parts = Pick<OpenConsumer, "definition" | "store" | "routeOf">;
+
 /** Finds the route of each quarantine entry in one schema of a declared consumer. */
 export class EntryRoutes {
-  readonly #parts: OpenConsumer;
+  readonly #parts: Parts;
   readonly #store: Store;
 
-  constructor(parts: OpenConsumer, store: Store) {
+  constructor(parts: Parts, store: Store) {
     this.#parts = parts;
     this.#store = store;
   }
@@ -55,7 +62,10 @@ export class EntryRoutes {
           : schema,
       // A replay has another handler.
       handler: this.owns(entry.consumer) ? route?.definition.handler : undefined,
-      byRoute: route && ((changes) => this.#inOwnSchema(entry, repairByRoute(route, entry, changes))),
+      byRoute: (changes) =>
+        route === undefined
+          ? withoutRoute(entry, changes)
+          : this.#inOwnSchema(entry, repairByRoute(route, entry, changes)),
     };
   };
 
@@ -86,4 +96,14 @@ export class EntryRoutes {
     // The route's own engine could record a rename that has not been deployed yet.
     return route.engineWith({ formerConsumer: undefined }).dryRun(message, options);
   }
+}
+
+/** Throws `decision-needs` unless a message's new payload comes with the parts that its route would have read again. */
+function withoutRoute(entry: QuarantineEntry, changes: RepairInput): RouteRepair {
+  const part = (["tenant", "key"] as const).find((name) => entry[name] && changes[name] === undefined);
+  if (entry.consumer === undefined || changes.payload === undefined || part === undefined) return { changes };
+  throw new InboxError(
+    "decision-needs",
+    `Entry ${entry.id} cannot be repaired. It has no route that could read its ${part} again. Say which ${part} it has now, with --${part}.`,
+  );
 }

@@ -5,7 +5,18 @@ import { pointerTree } from "./json-pointer.ts";
 export interface Hidden {
   readonly redact?: readonly string[] | undefined;
   readonly redactHeaders?: readonly string[] | undefined;
+  /** Whether a message or an effect is that consumer's. What others hide is unknown, so their payloads are not shown. Default: all are. */
+  readonly owns?: ((item: Owned) => boolean) | undefined;
 }
+
+/** Whose a message or an effect is. */
+export type Owned = { readonly [Part in "consumer" | "destination" | "producer"]?: string | undefined };
+
+/** What a command or a console hides if it was given no consumer. */
+export const withoutConsumer: Hidden = { owns: () => false };
+
+/** Whether the payload of a message or an effect may be shown and repaired. */
+export const isOwn = (hidden: Hidden | undefined, item: Owned): boolean => hidden?.owns?.(item) ?? true;
 
 /** The option of `postgres` by which a consumer gives its store a `Hidden`. A destination finds that in its context. */
 export const ownHidden: unique symbol = Symbol.for("transactional-inbox.own-hidden") as never;

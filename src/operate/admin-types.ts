@@ -34,9 +34,12 @@ import type { RouteStatus } from "../store/queue/route-status.ts";
 import type { EffectHistoryOutcome } from "../store/history/destination-history.ts";
 
 export interface AdminOptions {
-  /** `await consumer.store()`, which hides what that consumer hides. With `postgres(pool)`, only credentials in headers are hidden. */
+  /**
+   * `await consumer.store()`, which hides what that consumer hides, and all payloads of other consumers. Its routes check each repair.
+   * With `postgres(pool)`, only credentials in headers are hidden, and a repair changes only the parts that you name.
+   */
   readonly store: Store;
-  /** What the payload of a repaired message must match: usually the schema that the consumer uses. */
+  /** What the payload of a repaired message must match. Default: the schema of the entry's route, with a consumer's store. */
   readonly payloadSchema?: StandardSchemaV1 | undefined;
   /** The consumer's handler. If `byType` made it, a repaired payload must also match the schema of its type. It is never called. */
   readonly handler?: object | undefined;
@@ -157,7 +160,7 @@ export interface Admin {
     options?: DecideManyOptions,
   ): Promise<Decision>;
   /**
-   * Retries an entry with changes. The entry keeps what arrived. Where the new payload still has `"***"`, a redacted part keeps its value.
+   * Retries an entry with changes. The entry keeps what arrived. A placeholder from `show` keeps its hidden value, and so does a header with `"***"`.
    * Rejects as `decide` does, or with `invalid-payload`. An effect that may have arrived needs `notArrived`.
    */
   repair(id: string, changes: RepairInput, decider: Decider): Promise<string>;

@@ -37,11 +37,10 @@ import { giveUp } from "./give-up.ts";
 import { createRedaction, refuseStrayLists } from "./redact.ts";
 import { retentionStatus } from "./retention/retention-status.ts";
 import {
-  bodyOf,
   repairOf,
-  repairRules,
   triedMessage,
-  type RepairChecks,
+  withHiddenValues,
+  type HiddenWithChecks,
   type RepairInput,
 } from "./repair-message.ts";
 import { retryMatching } from "./retry-matching.ts";
@@ -58,13 +57,7 @@ import { declaredIdentity, keptByDecoded, namingEncoded } from "./stored-identit
 import type { Admin, AdminOptions, PurgeOptions } from "./admin-types.ts";
 
 /** Returns the operations of the command line as functions. Throws `invalid-option`. */
-export const createAdmin = (options: AdminOptions): Admin => adminWith(options, undefined);
-
-/** `createAdmin`, where `checksOf` finds the schemas for the repair of each entry. */
-export function adminWith(
-  options: AdminOptions,
-  checksOf: ((entry: QuarantineEntry) => Promise<RepairChecks>) | undefined,
-): Admin {
+export function createAdmin(options: AdminOptions): Admin {
   refuseStrayLists("createAdmin", { ...options });
   checkOptions("createAdmin: ", options, {
     store: anything,
@@ -72,8 +65,8 @@ export function adminWith(
     handler: anything,
   });
   const { store, payloadSchema, handler } = options;
-  const checks = { payloadSchema, handler };
-  const redaction = createRedaction(store?.hidden);
+  const hidden: HiddenWithChecks | undefined = store?.hidden;
+  const redaction = createRedaction(hidden);
 
   async function openEntry(id: string): Promise<QuarantineEntry> {
     const entry = await findEntry(store, id);
@@ -82,15 +75,14 @@ export function adminWith(
     return entry;
   }
 
-  function restored(entry: QuarantineEntry, changes: RepairInput): RepairInput {
-    checkOptions("repair: ", changes, repairRules);
-    const { payload } = changes;
-    if (payload === undefined || payload === null) return changes;
-    return { ...changes, payload: redaction.restore(payload, bodyOf(entry).payload) };
-  }
-
   async function checkedRepair(entry: QuarantineEntry, changes: RepairInput): Promise<Repair> {
-    const request = await repairOf(entry, restored(entry, changes), (await checksOf?.(entry)) ?? checks);
+    const whole = withHiddenValues(hidden, entry, changes);
+    const own = await hidden?.checksOf?.(store, entry);
+    const request = await repairOf(entry, whole, {
+      payloadSchema: payloadSchema ?? own?.payloadSchema,
+      handler: handler ?? own?.handler,
+      byRoute: own?.byRoute,
+    });
     const needsCheck = entry.destination !== undefined && changes.notArrived !== true;
     if (needsCheck && (await mayHaveArrived(store, entry.id)))
       throw new InboxError(
@@ -158,7 +150,7 @@ export function adminWith(
       const entry = await findEntry(store, id);
       return entry && showEntry(redaction, entry);
     },
-    entry: async (id) => findEntry({ ...store, hiddenEcho: undefined }, id),
+    entry: async (id) => findEntry({ ...store, hidden: undefined, hiddenEcho: undefined }, id),
 
     async decide(kind, id, decider) {
       const who = checkedDecider(decider);
@@ -181,7 +173,11 @@ export function adminWith(
     },
     async repairedMessage(id, changes = {}) {
       const entry = await openEntry(id);
-      return triedMessage(entry, restored(entry, changes), await checksOf?.(entry));
+      return triedMessage(
+        entry,
+        withHiddenValues(hidden, entry, changes),
+        await hidden?.checksOf?.(store, entry),
+      );
     },
     decisions: async (limit = 100) => listDecisions(store, limit),
 

@@ -1,74 +1,101 @@
 import { InboxError } from "../errors.ts";
-import { canonicalJson } from "../message/canonical-json.ts";
-import { jsonParts } from "../message/json-parts.ts";
+import { readJson } from "../message/json-document.ts";
+import { jsonParts, unquote } from "../message/json-parts.ts";
 import type { PointerTree } from "../message/json-pointer.ts";
+import { jsonSyntaxError } from "../message/json-syntax.ts";
+import { showValue } from "../util/show-value.ts";
 
-/** What stands in place of a hidden part. */
-export const mask = '"***"';
+/** A value in a JSON text, as it is written. */
+interface Part {
+  readonly pointer: string;
+  readonly text: string;
+  /** What the pointers say about it. Inside a hidden part, everything is hidden. */
+  readonly trees: readonly PointerTree[];
+}
 
-/** The text of a JSON value without its redacted parts. */
-export function hide(text: string, trees: readonly PointerTree[]): string | undefined {
-  if (trees.some(({ leftOut }) => leftOut)) return mask;
+const isHidden = ({ trees }: Part): boolean => trees.some(({ leftOut }) => leftOut);
+
+/** Replaces the members or items of an object or a list. Returns `undefined` for other values, and if a key occurs twice. */
+function mapParts({ pointer, text, trees }: Part, change: (part: Part) => string): string | undefined {
   const parts = jsonParts(text);
-  // A valid document whose parts cannot be found has a key twice. Other values have no parts.
-  if (typeof parts === "string") return /^\ufeff?\s*[{[]/.test(text) ? undefined : text;
-  let shown = "";
-  let at = 0;
+  if (typeof parts === "string") return undefined;
+  let [changed, at] = ["", 0];
   for (const [token, { start, end }] of parts) {
-    const inner = innerTrees(trees, token);
-    if (inner.length === 0) continue;
-    const hidden = hide(text.slice(start, end), inner);
-    if (hidden === undefined) return undefined;
-    shown += text.slice(at, start) + hidden;
+    const inner = trees
+      .flatMap((tree) => (tree.leftOut ? tree : [tree.children.get(token), tree.children.get("*")]))
+      .filter((tree) => tree !== undefined);
+    const below = `${pointer}/${token.replaceAll("~", "~0").replaceAll("/", "~1")}`;
+    changed += text.slice(at, start) + change({ pointer: below, text: text.slice(start, end), trees: inner });
     at = end;
   }
-  return shown + text.slice(at);
+  return changed + text.slice(at);
 }
 
-/** What the trees say about a member or an item. */
-const innerTrees = (trees: readonly PointerTree[], token: string): readonly PointerTree[] =>
-  trees.flatMap(({ children }) =>
-    [children.get(token), children.get("*")].filter((tree) => tree !== undefined),
-  );
-
-/**
- * Puts the redacted parts of a payload back into an edited copy of it, wherever that still has `"***"`. Throws `decision-needs` if it cannot
- * tell which value belongs there: in a list that got another length, or whose items moved.
- */
-export function putBack(trees: readonly PointerTree[], edited: string, original: string | undefined): string {
-  if (trees.some(({ leftOut }) => leftOut)) {
-    if (edited.trim() !== mask) return edited;
-    if (original === undefined) throw unclear();
-    return original;
+/** A JSON document with the string `mark` in place of each hidden part. `undefined` if these parts cannot be found for certain. */
+export function hide(text: string, root: PointerTree, mark: (part: Part) => string): string | undefined {
+  let isCertain = typeof readJson(text) !== "string";
+  function shown(part: Part): string {
+    if (isHidden(part)) return JSON.stringify(mark(part));
+    if (part.trees.length === 0 || !/^\s*[{[]/.test(part.text)) return part.text;
+    const inner = mapParts(part, shown);
+    isCertain &&= inner !== undefined;
+    return inner ?? "";
   }
-  const parts = jsonParts(edited);
-  if (typeof parts === "string") return edited;
-  const before = original === undefined ? "" : jsonParts(original);
-  const old = new Map(
-    typeof before === "string"
-      ? []
-      : [...before].map(([token, { start, end }]) => [token, original!.slice(start, end)] as const),
-  );
-  if (edited.trimStart().startsWith("[") && edited.includes(mask)) {
-    const canonical = (text: string): string => canonicalJson(text) ?? text;
-    const shown = [...old].map(([token, text]) => canonical(hide(text, innerTrees(trees, token)) ?? ""));
-    const items = [...parts.values()].map(({ start, end }) => canonical(edited.slice(start, end)));
-    const moved = items.some((item, at) => item !== shown[at] && shown.includes(item));
-    if (moved || items.length !== shown.length) throw unclear();
-  }
-  let kept = "";
-  let at = 0;
-  for (const [token, { start, end }] of parts) {
-    const inner = innerTrees(trees, token);
-    if (inner.length === 0) continue;
-    kept += edited.slice(at, start) + putBack(inner, edited.slice(start, end), old.get(token));
-    at = end;
-  }
-  return kept + edited.slice(at);
+  const result = isCertain ? shown({ pointer: "", text, trees: [root] }) : undefined;
+  return isCertain ? result : undefined;
 }
 
-const unclear = (): InboxError =>
-  new InboxError(
-    "decision-needs",
-    'The payload holds "***" in a place that had no hidden value, or in a list whose items moved. Write the values themselves.',
-  );
+/** Replaces each value that has no parts. `change` gets a string without its quotes. */
+function mapValues(part: Part, change: (value: string, part: Part) => string): string {
+  const inner = mapParts(part, (one) => mapValues(one, change));
+  return inner ?? change((part.text.startsWith('"') ? unquote(part.text) : undefined) ?? part.text, part);
+}
+
+/** What an operator sees in place of a hidden value, such as `***:/lines/0/iban`. `version` tells the payloads of one message apart. */
+export const placeholder = (version: string, { pointer }: Part): string => `***${version}:${pointer}`;
+
+const anyPlaceholder = /\*\*\*\d*:\//;
+
+/** The name of a member. It stays the same if its object is renamed or moved. */
+const nameOf = ({ pointer }: Part): string => pointer.replace(/(\/\d+)+$/, "").replace(/^.*\//s, "");
+
+/** Replaces the placeholders in an edited copy of a payload with their values. Throws `decision-needs` if a value would be lost or shown. */
+export function putBack(root: PointerTree, edited: string, original: string, version: string): string {
+  const values = new Map<string, string>();
+  hide(original, root, (part) => (values.set(placeholder(version, part), part.text), ""));
+  let hiddenNow = 0;
+  if (hide(edited, root, () => String(hiddenNow++)) === undefined) {
+    const hasMarks = anyPlaceholder.test(edited) && !anyPlaceholder.test(original);
+    if (!hasMarks && !(values.size > 0 && edited.includes("***"))) return edited;
+    const fault = jsonSyntaxError(edited) ?? "it has a key twice, or is not an object or a list";
+    throw refusal(`The payload is not valid JSON, so hidden parts cannot keep their values: ${fault}.`);
+  }
+  const before = new Map<string, string>();
+  const [shown, hidden, namesWithStars] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  mapValues({ pointer: "", text: original, trees: [root] }, (value, part) => {
+    before.set(part.pointer, value);
+    (isHidden(part) ? hidden : shown).add(value);
+    if (value === "***" && !isHidden(part)) namesWithStars.add(nameOf(part));
+    return "";
+  });
+  return mapValues({ pointer: "", text: edited, trees: [root] }, (value, part) => {
+    if (isHidden(part) && values.has(value)) return values.get(value)!;
+    // A user's text may look like a placeholder.
+    if (before.get(part.pointer) === value) return part.text;
+    const at = showValue(part.pointer, 200);
+    const isNew = isHidden(part) || !shown.has(value);
+    // A short value, such as a country, may stand in several fields by chance.
+    if (isNew && !isHidden(part) && (values.has(value) || (value.length >= 8 && hidden.has(value))))
+      throw refusal(`A hidden value would be shown at ${at}. Move it back, or add that place to redact.`);
+    const isStars = isHidden(part)
+      ? /^\s*\*\*\*(?!\*)/.test(value)
+      : value === "***" && hiddenNow < values.size && !namesWithStars.has(nameOf(part));
+    if (isStars || (isNew && anyPlaceholder.test(value)))
+      throw refusal(
+        `The stars at ${at} name no hidden value of this entry. Keep the placeholders that the entry shows, or write the value itself.`,
+      );
+    return part.text;
+  });
+}
+
+const refusal = (why: string): InboxError => new InboxError("decision-needs", why);

@@ -1,21 +1,22 @@
-import { InboxError, invalidOption } from "../errors.ts";
+import { invalidOption } from "../errors.ts";
 import { pointerTree } from "../message/json-pointer.ts";
-import { readJson } from "../message/json-document.ts";
+import { isOwn, withoutConsumer, type Hidden, type Owned } from "../message/hidden.ts";
 import { isSecretHeader } from "../message/credential-headers.ts";
 import { requestHeader, unsignedHeader } from "../message/stored-webhook.ts";
-import { decodeUtf8 } from "../message/utf8.ts";
-import { hide, mask, putBack } from "./hidden-parts.ts";
+import { hide, placeholder } from "./hidden-parts.ts";
 
 /** Hides parts of payloads and headers from people. */
 export interface Redaction {
   /**
    * The payload's text with `"***"` in place of each redacted part; `undefined` if these parts cannot be found for certain, because it
-   * is not JSON or has a key twice. Then nothing of it may be shown.
+   * is not JSON or has a key twice. Then nothing of it may be shown. With a `version`, it has placeholders for a repair.
    */
-  payload(text: string): string | undefined;
+  payload(text: string, version?: string): string | undefined;
   headers(headers: Readonly<Record<string, string>>): Record<string, string>;
-  /** An edited payload with the redacted parts of the original in place of `"***"`. Throws `decision-needs` if it cannot tell which. */
-  restore(edited: Uint8Array | string, original: Uint8Array | null): Uint8Array | string;
+  /** The redaction for one message or effect. It hides all that belongs to another consumer. */
+  of(item: Owned): Redaction;
+  /** The same for a search. Without a consumer, whole payloads are searched. */
+  forSearch(item: Owned): Redaction;
   /** Whether any part of payloads is redacted. */
   readonly namesParts: boolean;
 }
@@ -56,33 +57,35 @@ export function refuseStrayLists(where: string, given: object, consumer: Redacti
     );
 }
 
+/** Hides everything, because the consumer that knows what to hide is missing. */
+export const foreign: Redaction = {
+  namesParts: true,
+  payload: () => undefined,
+  headers: (headers) => Object.fromEntries(Object.keys(headers).map((name) => [name, "***"])),
+  of: () => foreign,
+  forSearch: () => foreign,
+};
+
 /** Throws `invalid-option` unless `redact` has JSON pointers. */
-export function createRedaction({ redact = [], redactHeaders = [] }: RedactionOptions = {}): Redaction {
+export function createRedaction(hidden: Hidden = {}): Redaction {
+  const { redact = [], redactHeaders = [] } = hidden;
   const root = pointerTree(redact, "redact");
   // Pointers cannot reach into this header, and it holds parts of the same event.
   const withPayload = root.children.size > 0 ? [unsignedHeader] : [];
   // Earlier releases have stored the URL of a webhook with all of its query.
   const names = [requestHeader, ...withPayload, ...redactHeaders];
-  return {
+  const own: Redaction = {
     namesParts: root.children.size > 0,
-    payload(text) {
+    payload(text, version) {
       if (root.children.size === 0) return text;
-      return typeof readJson(text) === "string" ? undefined : hide(text, [root]);
-    },
-    restore(edited, original) {
-      const text = typeof edited === "string" ? edited : decodeUtf8(edited);
-      if (root.children.size === 0 || text === undefined || !text.includes(mask)) return edited;
-      const fault = readJson(text);
-      if (typeof fault === "string")
-        throw new InboxError(
-          "decision-needs",
-          `The payload is not valid JSON, so hidden parts cannot keep their values: ${fault}.`,
-        );
-      return putBack([root], text, original === null ? undefined : decodeUtf8(original));
+      return hide(text, root, (part) => (version === undefined ? "***" : placeholder(version, part)));
     },
     headers: (headers) =>
       Object.fromEntries(
         Object.entries(headers).map(([name, value]) => [name, isSecretHeader(name, names) ? "***" : value]),
       ),
+    of: (item) => (isOwn(hidden, item) ? own : foreign),
+    forSearch: (item) => (hidden.owns === withoutConsumer.owns ? own : own.of(item)),
   };
+  return own;
 }

@@ -7,9 +7,10 @@ import type { FingerprintMode } from "../message/fingerprint.ts";
 import { fault, isFault } from "../message/formats/format.ts";
 import { idField } from "../message/formats/json-field.ts";
 import { idHeader } from "../message/formats/no-id.ts";
+import { isOwn, type Hidden } from "../message/hidden.ts";
 import { identityDigest } from "../message/identity.ts";
 import { readJson } from "../message/json-document.ts";
-import { parsePointer } from "../message/json-pointer.ts";
+import { parsePointer, pointerTree } from "../message/json-pointer.ts";
 import type { Message } from "../message/message.ts";
 import { validateData } from "../message/schema.ts";
 import { showValue } from "../util/show-value.ts";
@@ -17,9 +18,11 @@ import { aFlag, anything, aText, checkOptions, type OptionRules } from "../util/
 import type { Body } from "../store/sealer.ts";
 import type { QuarantineEntry } from "../store/quarantine/find-entry.ts";
 import type { Repair } from "../store/quarantine/repair.ts";
+import type { Store } from "../store/store.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import { jsonSyntaxError } from "../message/json-syntax.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
+import { putBack } from "./hidden-parts.ts";
 
 /** What to change about a quarantined message or effect. The rest stays as it arrived. */
 export interface RepairInput {
@@ -44,7 +47,7 @@ export interface RepairInput {
 }
 
 /** The message that a repair makes checks the values. An error here would quote the payload. */
-export const repairRules: OptionRules<RepairInput> = {
+const repairRules: OptionRules<RepairInput> = {
   payload: anything,
   tenant: anything,
   producer: anything,
@@ -60,6 +63,38 @@ export const repairRules: OptionRules<RepairInput> = {
 export function bodyOf({ id, body }: QuarantineEntry): Body {
   if (body !== undefined) return body;
   throw new InboxError("entry-missing", `The body of entry ${id} is gone: it was processed or deleted.`);
+}
+
+/** A repair may have moved hidden values. So if the message fails again, the placeholders of its earlier entry must not fit. */
+export const versionOf = ({ id, previousId }: QuarantineEntry): string =>
+  previousId === undefined ? "" : id;
+
+/** The changes with the values that were hidden from their author. Throws `decision-needs` if such a value would be lost or shown. */
+export function withHiddenValues(
+  hidden: Hidden | undefined,
+  entry: QuarantineEntry,
+  changes: RepairInput,
+): RepairInput {
+  checkOptions("repair: ", changes, repairRules);
+  if (!isOwn(hidden, entry)) {
+    const text = `Entry ${entry.id} belongs to ${showValue(entry.consumer ?? entry.producer)}. A repair needs that consumer.`;
+    throw new InboxError("decision-needs", text);
+  }
+  const old = bodyOf(entry);
+  let { payload, headers } = changes;
+  const edited = payload instanceof Uint8Array ? decodeUtf8(payload) : payload;
+  if (typeof edited === "string") {
+    const original = (old.payload && decodeUtf8(old.payload)) ?? "";
+    const restored = putBack(pointerTree(hidden?.redact ?? [], "redact"), edited, original, versionOf(entry));
+    if (restored !== edited) payload = restored;
+  }
+  for (const [name, value] of Object.entries(headers ?? {})) {
+    if (value !== "***") continue;
+    if (!Object.hasOwn(old.headers, name))
+      throw new InboxError("decision-needs", `Entry ${entry.id} has no hidden header ${showValue(name)}.`);
+    headers = { ...headers, [name]: old.headers[name]! };
+  }
+  return { ...changes, payload, headers };
 }
 
 /** The entry's message with the changes. Throws `decision-needs` if it still has no id, or cannot be stored. */
@@ -128,6 +163,11 @@ export interface RepairChecks {
   readonly byRoute?: ((changes: RepairInput) => RouteRepair) | undefined;
 }
 
+/** What the store of a consumer has as `hidden`. */
+export interface HiddenWithChecks extends Hidden {
+  readonly checksOf?: (store: Store, entry: QuarantineEntry) => Promise<RepairChecks>;
+}
+
 /** A repair with the parts that its route finds. */
 export interface RouteRepair {
   readonly changes: RepairInput;
@@ -161,7 +201,6 @@ export async function repairOf(
     const validation = await validateData(schema, message);
     if (!validation.ok) throw validation.error;
   }
-  refuseBrokenJson(entry, payload);
   const identity = { tenant, producer, id };
   const digest = identityDigest(queueOf(entry)!, identity);
   const fingerprint = message.fingerprint(fingerprintMode);
@@ -170,31 +209,22 @@ export async function repairOf(
   return { identity, digest, key, type, headers, payload, fingerprint, origin, topic, time, isForHandler };
 }
 
-/** A route finds no id and no key in broken JSON. Its refusal would send the operator the wrong way. */
+/** Refuses broken JSON first. The refusal of a route or a schema would send the operator the wrong way. */
 function routeRepair(
   entry: QuarantineEntry,
   given: RepairInput,
   byRoute: RepairChecks["byRoute"],
 ): RouteRepair {
-  try {
-    return byRoute?.(given) ?? { changes: given };
-  } catch (error) {
-    if (given.payload !== undefined && given.payload !== null)
-      refuseBrokenJson(entry, Buffer.from(given.payload));
-    throw error;
-  }
-}
-
-function refuseBrokenJson(entry: QuarantineEntry, payload: Uint8Array | null): void {
-  const broken = brokenJson(bodyOf(entry).payload, payload);
-  if (broken === undefined) return;
+  const payload = typeof given.payload === "string" ? Buffer.from(given.payload) : given.payload;
+  const broken = payload instanceof Uint8Array ? brokenJson(bodyOf(entry).payload, payload) : undefined;
+  if (broken === undefined) return byRoute?.(given) ?? { changes: given };
   const text = `Entry ${entry.id} cannot be repaired. Its payload was JSON, and the new one is not: ${broken}.`;
   throw new InboxError("decision-needs", text);
 }
 
 /** Why a payload that replaces JSON, and is meant to be JSON, cannot be parsed. */
-function brokenJson(before: Uint8Array | null, after: Uint8Array | null): string | undefined {
-  if (before === null || after === null || Buffer.compare(before, after) === 0) return undefined;
+function brokenJson(before: Uint8Array | null, after: Uint8Array): string | undefined {
+  if (before === null || Buffer.compare(before, after) === 0) return undefined;
   if (!/^\s*(?:\{\s*["}]|\[\s*[[{"\]])/.test(decodeUtf8(before) ?? "")) return undefined;
   // Also finds the bracket in UTF-16, and behind a byte order mark.
   const start = Buffer.from(after.subarray(0, 1024)).toString().replaceAll("\0", "");

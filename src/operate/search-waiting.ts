@@ -83,7 +83,7 @@ export function textJudge(
       if (onInexact && result === "found" && !Buffer.from(shown.payload ?? "").includes(text)) onInexact(row);
       return result;
     };
-    return judgeBody(await openStored(store, row), searchRow, visible);
+    return judgeBody(await openStored(store, row), searchRow, (body) => visible(body, row));
   };
 }
 
@@ -146,7 +146,7 @@ export async function withPreviews(
 async function previewOf({ store, redaction }: Reader, row: StoredRow): Promise<string | undefined> {
   const body = await openStored(store, row);
   if (typeof body === "string") return body === "damaged" ? "(does not decrypt)" : "(encrypted)";
-  const shown = showPayload(redaction, body.payload);
+  const shown = showPayload(redaction.of(row), body.payload);
   if (shown.kind !== "text") return { none: undefined, bytes: "(binary)", hidden: "(hidden)" }[shown.kind];
   // Joining makes a copy. A slice would keep the whole payload in memory.
   const characters = Array.from(shown.text.slice(0, 2_000).replace(/\s+/g, " "));

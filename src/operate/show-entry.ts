@@ -4,7 +4,7 @@ import type { QuarantineEntry } from "../store/quarantine/find-entry.ts";
 import type { Repair } from "../store/quarantine/repair.ts";
 import { payloadDiff } from "./payload-diff.ts";
 import type { Redaction } from "./redact.ts";
-import { bodyOf } from "./repair-message.ts";
+import { bodyOf, versionOf } from "./repair-message.ts";
 import { comparable, showPayload, type ShownPayload } from "./shown-body.ts";
 
 /** A body with sensitive parts redacted. */
@@ -21,7 +21,7 @@ export interface ShownBody {
 
 /** An entry with sensitive parts redacted. */
 export interface ShownEntry extends Omit<QuarantineEntry, "body" | "repairedBody"> {
-  /** What was quarantined. `undefined`: it was processed after a retry, or deleted. */
+  /** What was quarantined, with a placeholder such as `"***:/iban"` for each hidden value. `undefined`: it was processed after a retry, or deleted. */
   readonly body: ShownBody | undefined;
   /** What a repair put in its place, and how that differs. */
   readonly repaired: (ShownBody & { readonly diff: string }) | undefined;
@@ -37,11 +37,12 @@ export interface RepairPreview extends Identity, ShownBody {
   readonly diff: string;
 }
 
-export async function showEntry(redaction: Redaction, entry: QuarantineEntry): Promise<ShownEntry> {
+export async function showEntry(reader: Redaction, entry: QuarantineEntry): Promise<ShownEntry> {
+  const redaction = reader.of(entry);
   const { body, repairedBody, ...rest } = entry;
   return {
     ...rest,
-    body: body && showBody(redaction, entry, body),
+    body: body && showBody(redaction, entry, body, versionOf(entry)),
     repaired: repairedBody && {
       ...showBody(redaction, entry, repairedBody),
       diff: await shownDiff(redaction, body?.payload ?? null, repairedBody.payload),
@@ -65,16 +66,17 @@ const showBody = (
   redaction: Redaction,
   { destination }: QuarantineEntry,
   { headers, payload, origin, topic }: Body,
+  version?: string,
 ): ShownBody => ({
   headers: redaction.headers(headers),
-  payload: showPayload(redaction, payload),
+  payload: showPayload(redaction, payload, version),
   // An effect has a note for the relay there.
   origin: destination === undefined ? origin : undefined,
   ...(topic && { topic }),
 });
 
 /** The difference between two payloads, without their redacted parts. */
-async function shownDiff(
+export async function shownDiff(
   redaction: Redaction,
   before: Uint8Array | null,
   after: Uint8Array | null,

@@ -68,21 +68,13 @@ const rules: OptionRules<HistoryListOptions<string>> = {
   withinMs: aSearchTime,
 };
 
-/** With its signature, a reader could send a webhook again, and some senders do not sign the id. */
-const shownHeaders = (redaction: Redaction, headers: Body["headers"]): Record<string, string> =>
-  Object.fromEntries(
-    Object.entries(redaction.headers(headers)).map(([name, value]) => [
-      name,
-      /signature|hmac/i.test(name) ? "***" : value,
-    ]),
-  );
-
 /** What people may see of a body. If a search looked at more, its answers would tell what is hidden. */
 export const visibleUnder =
-  (redaction: Redaction): NonNullable<SearchOptions["visible"]> =>
-  ({ payload, headers }) => {
+  (reader: Redaction): NonNullable<SearchOptions["visible"]> =>
+  ({ payload, headers }, item) => {
+    const redaction = reader.forSearch(item);
     const shown = redaction.namesParts ? comparable(redaction, payload) : payload;
-    return { payload: shown ?? null, headers: shownHeaders(redaction, headers), hidden: shown === undefined };
+    return { payload: shown ?? null, headers: redaction.headers(headers), hidden: shown === undefined };
   };
 
 /** A page of the history, newest first. */
@@ -142,7 +134,7 @@ export async function showHistory<Outcome>(
   redaction: Redaction,
   entry: HistoryEntry<Outcome>,
 ): Promise<ShownHistory<Outcome>> {
-  const { body, unreadable } = showOpened(redaction, await entry.open());
+  const { body, unreadable } = showOpened(redaction.of(entry.row), await entry.open());
   // An effect has a note for the relay there.
   const origin = entry.row.destination === undefined ? body?.origin : undefined;
   return { ...entry.row, body: body && { ...body, origin }, unreadable };
@@ -154,7 +146,7 @@ export type ShownOpened = Pick<ShownHistory, "body" | "unreadable">;
 /** Redacts a body, if it could be decrypted. */
 export function showOpened(redaction: Redaction, body: Body | Unreadable): ShownOpened {
   if (typeof body === "string") return { body: undefined, unreadable: body };
-  const headers = shownHeaders(redaction, body.headers);
+  const headers = redaction.headers(body.headers);
   const shown = {
     headers,
     payload: showPayload(redaction, body.payload),
@@ -244,7 +236,8 @@ export async function unknownType(
 const reasons = {
   keyMissing: "encrypted with a key that this process lacks. Give it payloadKeys",
   damaged: "encrypted, and do not decrypt with their key",
-  redacted: "hidden as a whole, because the parts to redact cannot be found in them",
+  redacted:
+    "hidden as a whole, because the parts to redact cannot be found in them, or another consumer owns them",
   notText: "not UTF-8, or have a binary or compressed part, so they may hold the text in another form",
 } as const;
 

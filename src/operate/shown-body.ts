@@ -1,9 +1,9 @@
 import { decodeUtf8 } from "../message/utf8.ts";
-import type { Redaction } from "./redact.ts";
+import { foreign, type Redaction } from "./redact.ts";
 
 /**
  * A payload for people. `none`: the message has none. `text`: with `"***"` in place of redacted parts. `bytes`: it is not text.
- * `hidden`: parts must be redacted, and cannot be found in this payload for certain.
+ * `hidden`: parts must be redacted, and cannot be found in this payload for certain, or its consumer was not given.
  */
 export type ShownPayload =
   | {
@@ -23,13 +23,23 @@ export type ShownPayload =
       readonly base64: string;
       readonly bytes: number;
     }
-  | { readonly kind: "hidden"; readonly bytes: number };
+  | {
+      readonly kind: "hidden";
+      readonly bytes: number;
+      /** With `hidden`: set if only the consumer that owns the payload can show it. */
+      readonly needsConsumer?: true;
+    };
 
-export function showPayload(redaction: Redaction, payload: Uint8Array | null): ShownPayload {
+export function showPayload(
+  redaction: Redaction,
+  payload: Uint8Array | null,
+  version?: string,
+): ShownPayload {
   if (payload === null) return { kind: "none" };
   const bytes = payload.byteLength;
+  if (redaction === foreign) return { kind: "hidden", bytes, needsConsumer: true };
   const text = decodeUtf8(payload);
-  const shown = text === undefined ? undefined : redaction.payload(text);
+  const shown = text === undefined ? undefined : redaction.payload(text, version);
   if (shown !== undefined) return { kind: "text", text: shown, bytes };
   if (redaction.namesParts) return { kind: "hidden", bytes };
   return { kind: "bytes", base64: Buffer.from(payload).toString("base64"), bytes };

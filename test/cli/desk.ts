@@ -19,8 +19,6 @@ export interface TestDesk extends TestStore {
 
 export async function testDesk(t: Scope, options: Omit<PostgresOptions, "schema"> = {}): Promise<TestDesk> {
   const store = await testStore(t, options);
-  const directory = mkdtempSync(join(tmpdir(), "inbox-desk-"));
-  onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
   const env = { DATABASE_URL: store.url };
   const command = (args: readonly string[]): string[] => [...args, "--schema", store.schema];
   return {
@@ -28,11 +26,18 @@ export async function testDesk(t: Scope, options: Omit<PostgresOptions, "schema"
     env,
     inbox: (...args) => runHere(command(args), { env }),
     answering: (answers, ...args) => runHere(command(args), { env, answers }),
-    file(name, content) {
-      const path = join(directory, name);
-      writeFileSync(path, content);
-      return path;
-    },
+    file: testFiles(t),
+  };
+}
+
+/** Returns a function that writes a file of the test's own, and returns its path. */
+export function testFiles(t: Scope): TestDesk["file"] {
+  const directory = mkdtempSync(join(tmpdir(), "inbox-desk-"));
+  onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
+  return (name, content) => {
+    const path = join(directory, name);
+    writeFileSync(path, content);
+    return path;
   };
 }
 

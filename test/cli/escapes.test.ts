@@ -8,6 +8,7 @@ import { startRelay, until } from "../relay/support.ts";
 import { testDesk } from "./desk.ts";
 import { runHere } from "./in-process.ts";
 import { TestRoute } from "../support/route.ts";
+import { ownModule } from "./own-module.ts";
 
 /** Escape sequences in 7 and 8 bits, a carriage return, DEL, a new line of Unicode, and a text that runs backwards. */
 const steering = "\u001b]0;owned\u0007\u001b[31m\u009b31m\u202e\r\b\u007f\u0085\u2028";
@@ -50,8 +51,9 @@ test("text from producers, handlers, destinations and people cannot steer the te
     (open) => open === 2,
   );
 
+  const module = ownModule(desk, { name: hostile("consumer"), outbox: { producer: hostile("producer") } });
   const check = async (args: readonly string[]): Promise<void> => {
-    const ran = await runHere([...args, "--schema", schema], { env, terminal: true });
+    const ran = await runHere([...args, "--schema", schema, ...module], { env, terminal: true });
     const name = JSON.stringify(args);
     assert.doesNotMatch(ran.stdout, raw, name);
     assert.doesNotMatch(ran.stderr, raw, name);
@@ -87,6 +89,6 @@ test("text from producers, handlers, destinations and people cannot steer the te
 
   const list = await desk.inbox("quarantine", "list", "--status", "repaired", "--json");
   assert.equal((JSON.parse(list.stdout) as { messageId: string }).messageId, hostile("bad"));
-  const piped = await desk.inbox("quarantine", "show", "1", "--payload");
+  const piped = await desk.inbox("quarantine", "show", "1", "--payload", ...module);
   assert.equal(Buffer.from(piped.stdout, "latin1").toString(), hostile("body"));
 });

@@ -7,6 +7,8 @@ export interface InProcessOptions {
   readonly env: Readonly<Record<string, string>>;
   /** What a person on the terminal answers, in order; without it stdin is not a terminal. */
   readonly answers?: readonly string[];
+  /** What happens while a question is open. */
+  readonly beforeAnswer?: () => Promise<void>;
   /** Whether stdout is a terminal. */
   readonly terminal?: boolean;
 }
@@ -14,7 +16,7 @@ export interface InProcessOptions {
 /** Runs the command in this process: the same program over other streams, without the time a process takes. */
 export async function runHere(
   args: readonly string[],
-  { env, answers, terminal }: InProcessOptions = { env: {} },
+  { env, answers, beforeAnswer, terminal }: InProcessOptions = { env: {} },
 ): Promise<RunResult> {
   const left = answers === undefined ? undefined : [...answers];
   const written = { stdout: "", stderr: "" };
@@ -32,6 +34,7 @@ export async function runHere(
     ask: async (question) => {
       if (left === undefined) return undefined;
       written.stderr += question;
+      await beforeAnswer?.();
       return left.shift();
     },
   });

@@ -7,6 +7,7 @@ import { moduleHead } from "./consumer-module.ts";
 import { objects, testDesk } from "./desk.ts";
 import { runInbox } from "./run-inbox.ts";
 import { TestRoute } from "../support/route.ts";
+import { ownModule } from "./own-module.ts";
 
 const why = ["--why", "the account is there now"];
 
@@ -64,7 +65,7 @@ test("list --bodies prints what inbox run reads: in another database each messag
   await put(from.store, "order/1", { payload, key: "k", type: "order.created" });
   await put(from.store, "order/2", { payload: null, key: "k" });
   await put(from.store, "", { named: false, code: "no-identity" });
-  const { code, stdout, stderr } = await from.inbox("quarantine", "list", "--bodies");
+  const { code, stdout, stderr } = await from.inbox("quarantine", "list", "--bodies", ...ownModule(from));
   assert.equal(code, 0, stderr);
   assert.match(stderr, /1 entry without an id or a payload left out/);
 
@@ -95,7 +96,9 @@ test("list --bodies prints what inbox run reads: in another database each messag
 });
 
 test("show prints everything about an entry, also bytes that are not text", async (t) => {
-  const { store, inbox } = await testDesk(t);
+  const desk = await testDesk(t);
+  const { store } = desk;
+  const inbox = (...args: string[]) => desk.inbox(...args, ...ownModule(desk));
   const payload = Buffer.of(0, 255, 254, 10, 13);
   await put(store, "m1", { payload, key: "account-7", type: "paid", headers: { trace: "t-1" }, attempts: 4 });
   const id = await entryId(store, "m1");
@@ -131,6 +134,7 @@ test("a decision says what is missing: which entries, why, by whom, or how many"
     [["retry", id, "--by", "", ...why], /Add --by/],
     [["discard", "--all", ...why], /1 open entry matches\. Confirm this with --expected 1/],
     [["repair", id, ...why], /Say what to change/],
+    [["repair", id, "--id", "m2", ...why], /Give its module with --module/],
     [["purge", ...why], /decided-before/],
     [["purge", "--decided-before", "soon", ...why], /duration/],
   ] as const) {

@@ -1,17 +1,25 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { dirname, join } from "node:path";
-import test from "node:test";
+import test, { type TestContext } from "node:test";
 import { entryId, put } from "../operate/quarantine/support.ts";
-import { objects, testDesk } from "./desk.ts";
+import { objects, testDesk, type TestDesk } from "./desk.ts";
+import { runHere } from "./in-process.ts";
 import { runCase } from "./run-case.ts";
 import { runInbox } from "./run-inbox.ts";
 import { consumerModule, moduleHead } from "./consumer-module.ts";
+import { ownModule } from "./own-module.ts";
 
 const why = ["--why", "amount was a text", "--by", "ann"];
 
+/** A desk whose commands have the consumer's module. */
+async function deskWithModule(t: TestContext): Promise<TestDesk> {
+  const desk = await testDesk(t);
+  return { ...desk, inbox: (...args) => desk.inbox(...args, ...ownModule(desk)) };
+}
+
 test("repair shows what it changes, keeps the id, and keeps the payload that arrived", async (t) => {
-  const { store, inbox, file, admin } = await testDesk(t);
+  const { store, inbox, file, admin } = await deskWithModule(t);
   await put(store, "m1", { payload: '{"account":"a","amount":"5"}' });
   const id = await entryId(store, "m1");
   const fixed = file("fixed.json", '{"account":"a","amount":5}');
@@ -37,7 +45,7 @@ test("repair shows what it changes, keeps the id, and keeps the payload that arr
 });
 
 test("repair gives an id to a message without one, and another id to the second payload of an applied message", async (t) => {
-  const { store, pool, inbox, admin } = await testDesk(t);
+  const { store, pool, inbox, admin } = await deskWithModule(t);
   await put(store, "", { named: false, code: "no-identity", rawIdentity: { producer: "shop" } });
   await put(store, "m1", { code: "payload-conflict" });
   await pool.query("update message set processed_at = now()");
@@ -55,7 +63,7 @@ test("repair gives an id to a message without one, and another id to the second 
 });
 
 test("a group of messages without ids gets them from a header, after a look at those that cannot", async (t) => {
-  const { store, inbox, admin } = await testDesk(t);
+  const { store, inbox, admin } = await deskWithModule(t);
   const lost = (payload: string, headers: Readonly<Record<string, string>>) =>
     put(store, "", {
       ...{ named: false, code: "no-identity", error: "The message has no id.", attempts: 0 },
@@ -202,9 +210,12 @@ test("encrypted payloads need the keys of a module", async (t) => {
 
   const shown = await inbox("quarantine", "show", id, "--config", config);
   assert.equal(shown.code, 0, shown.stderr);
-  assert.match(shown.stdout, /payload +\{"card":"4111","amount":5\}/);
-  const byVariable = await runInbox(["quarantine", "show", id, "--payload", "--schema", desk.schema], {
-    env: { ...env, INBOX_CONFIG: config },
+  assert.match(shown.stdout, /payload +hidden: 26 bytes; give the module/);
+  const bytes = `Buffer.from("${key.toString("hex")}", "hex")`;
+  const options = `payloadKeys: { current: () => ({ id: "k1", key: ${bytes} }), byId: () => ${bytes} }`;
+  const [, module = ""] = ownModule(desk, {}, options);
+  const byVariable = await runHere(["quarantine", "show", id, "--payload"], {
+    env: { ...env, INBOX_CONFIG: module },
   });
   assert.equal(byVariable.stdout, '{"card":"4111","amount":5}');
   const without = await desk.inbox("quarantine", "show", id);
@@ -223,9 +234,7 @@ test("inbox run encrypts what it stores with the keys of the module", async (t) 
     { id: "bad", account: "account-s3cret", amount: 1, kind: "never" },
     { id: "behind", account: "account-s3cret", amount: 1 },
   ]);
-  const config = join(import.meta.dirname, "handlers", "sealing.ts");
   const key = randomBytes(32).toString("hex");
-  const withKey = { ...env, TEST_PAYLOAD_KEY: key };
   const schema = ["--schema", name];
   const bytes = `Buffer.from("${key}", "hex")`;
   const options = `payloadKeys: { current: () => ({ id: "k1", key: ${bytes} }), byId: () => ${bytes} }`;
@@ -239,7 +248,10 @@ test("inbox run encrypts what it stores with the keys of the module", async (t) 
     ["quarantined k1", "behind k1"],
   );
   for (const { payload } of rows) assert.ok(!payload.includes("account-s3cret"));
-  const shown = await runInbox(["quarantine", "show", "1", "--config", config, ...schema], { env: withKey });
+  const shown = await runInbox(
+    ["quarantine", "show", "1", "--module", module("credit", { options }), ...schema],
+    { cwd, env },
+  );
   assert.match(shown.stdout, /payload +\{.*account-s3cret/);
 });
 

@@ -20,7 +20,7 @@ export function desk(
   { redact, redactHeaders, ...options }: Partial<ConsoleOptions> & Hidden = {},
 ) {
   const answer = inboxConsole({
-    store: (redact ?? redactHeaders) ? hiding(store, { redact, redactHeaders }) : store,
+    store: store.hidden && !(redact ?? redactHeaders) ? store : hiding(store, { redact, redactHeaders }),
     who: () => ann,
     basePath: "/ops/inbox",
     logger: keepLog().logger,

@@ -162,7 +162,7 @@ test("hidden parts of an edited payload keep their values, and are nowhere on th
   const { text } = await get(`/entry/${id}`);
   assert.doesNotMatch(text, /4111/);
   assert.match((await get("/search?q=4111")).text, /Nothing found/);
-  const payload = `{\r\n  "amount": 12,\r\n  "card": {"number": "***", "month": 4}\r\n}`;
+  const payload = `{\r\n  "amount": 12,\r\n  "card": {"number": "***:/card/number", "month": 4}\r\n}`;
   const compared = await post(`/entry/${id}`, { do: "try", payload });
   assert.match(compared.text, /<ins> {2}&#34;amount&#34;: 12,<\/ins>/);
   assert.equal((await post(`/entry/${id}`, { do: "retry", payload, why: "x12 is 12" })).status, 303);

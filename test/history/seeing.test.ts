@@ -10,13 +10,14 @@ import {
   versions,
   type MessageHandler,
 } from "../../src/index.ts";
-import { objects } from "../cli/desk.ts";
+import { objects, testFiles } from "../cli/desk.ts";
 import { runHere } from "../cli/in-process.ts";
 import { desk } from "../console/desk.ts";
 import { shop } from "../consumer/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { testPool } from "../support/postgres.ts";
 import { hiding } from "../support/hiding.ts";
+import { ownModule } from "../cli/own-module.ts";
 
 const hostile = "<script>\u001b[31m100%_";
 const redact = ["/card"];
@@ -69,6 +70,7 @@ async function withHistory(t: TestContext, more: Partial<Parameters<typeof defin
 
 test("the command lists, pages and explains the history, and the console shows it", async (t) => {
   const { inbox, admin, store } = await withHistory(t);
+  const module = ownModule({ file: testFiles(t), schema: "inbox" }, { name: "shop" });
   const ids = async (...flags: readonly string[]) =>
     objects((await inbox("history", "list", "--json", ...flags)).stdout).map(({ messageId }) => messageId);
   assert.deepEqual(await ids("--text", "ANN@example.com"), ["form", "b", "a"]);
@@ -108,11 +110,11 @@ test("the command lists, pages and explains the history, and the console shows i
     ["s", "applied", '"on"'],
     ["p", "applied", '"price":7'],
   ] as const) {
-    const { code, stdout } = await inbox("explain", id);
+    const { code, stdout } = await inbox("explain", id, ...module);
     assert.equal(code, 0);
     assert.match(stdout, new RegExp(`state +${state}:[^]*payload .*${payload}`));
   }
-  const [explained] = objects((await inbox("explain", "s", "--json")).stdout);
+  const [explained] = objects((await inbox("explain", "s", "--json", ...module)).stdout);
   assert.equal((explained!["history"] as { payload: string }[])[0]!.payload, '{"state":"on"}');
   assert.equal(explained!["route"], "states");
 

@@ -222,7 +222,7 @@ test("the commands share their filters, and refuse those that they would ignore"
   const filter = ["--destination", "there", "--text", "owe NaN"];
   const module = `import pg from ${JSON.stringify(import.meta.resolve("pg"))};
     import { defineConsumer } from ${JSON.stringify(`${import.meta.dirname}/../../src/index.ts`)};
-    export default defineConsumer({ name: "shop", pool: (url) => new pg.Pool({ connectionString: url }),
+    export default defineConsumer({ name: "orders", pool: (url) => new pg.Pool({ connectionString: url }),
       schema: "${store.schema}", redact: ["/card"], routes: { orders: { handler() {} } } });`;
   const config = ["--module", file("shop.mjs", module)];
   assert.match((await inbox("waiting", ...config)).stdout, /old.*reminder.*You owe NaN","card":"\*\*\*"/);

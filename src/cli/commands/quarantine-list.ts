@@ -2,7 +2,8 @@ import { Option, type Command } from "commander";
 import type { QuarantineGroup } from "../../store/quarantine/list-quarantine.ts";
 import type { QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";
 import type { QuarantineRow } from "../../store/quarantine/quarantine-row.ts";
-import { storeCommand, withStore, type Opened, type StoreOptions } from "../command.ts";
+import { neededModule, storeCommand, withStore, type Opened, type StoreOptions } from "../command.ts";
+import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { wholeNumber } from "../flags/options.ts";
 import { addFilter, allEntries, filterOf } from "../flags/quarantine-filter.ts";
@@ -16,6 +17,7 @@ import {
   type RowsOutput,
 } from "../output/table.ts";
 import { isSecretHeader } from "../../message/credential-headers.ts";
+import { isOwn } from "../../message/hidden.ts";
 import { requestHeader } from "../../message/stored-webhook.ts";
 import { exportedEvent } from "../../message/formats/exported.ts";
 
@@ -31,14 +33,15 @@ An entry is created each time a message or an effect goes to quarantine.
 
 --bodies prints each message as a CloudEvent that "inbox run" can read, so you
 can process it in another database, for example. The output includes tenants and
-hidden fields, but neither secret headers nor the URL of a webhook.
+hidden fields, but neither secret headers nor the URL of a webhook. It needs
+--module, and exits with 3 if it leaves out entries of other consumers.
 
 Examples:
   $ inbox quarantine list --groups
   $ inbox quarantine list --group 0f3a5c7e9b1d2f4a
   $ inbox quarantine list --route refunds
   $ inbox quarantine list --destination email
-  $ inbox quarantine list --bodies > entries.ndjson`;
+  $ inbox quarantine list --bodies --module consumer.ts > entries.ndjson`;
 
 /** `inbox quarantine list`: one line for each entry, or for each group of errors that look alike. */
 export const quarantineListCommand = (io: Io): Command =>
@@ -83,8 +86,10 @@ async function printBodies(
 ): Promise<void> {
   const isSecret = (name: string): boolean =>
     name === requestHeader || isSecretHeader(name, store.hidden?.redactHeaders);
-  let left = 0;
-  for (const entryId of await allEntries(admin, filter)) {
+  neededModule(io);
+  let [left, others] = [0, 0];
+  const fits = (row: QuarantineRow): boolean => isOwn(store.hidden, row) || (others++, false);
+  for (const entryId of await allEntries(admin, filter, fits)) {
     const entry = await admin.entry(entryId);
     if (entry?.messageId === undefined || entry.body === undefined) {
       left++;
@@ -96,6 +101,11 @@ async function printBodies(
     await io.write(`${event}\n`);
   }
   if (left > 0) io.say(`${counted(left, "entry", "entries")} without an id or a payload left out.`);
+  if (others === 0) return;
+  io.say(
+    `${counted(others, "entry", "entries")} of other consumers left out. Export those with their own modules.`,
+  );
+  io.end(exitCodes.foundSomething);
 }
 
 /** The columns of a table of these entries. */

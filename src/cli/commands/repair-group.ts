@@ -1,7 +1,7 @@
 import { InboxError } from "../../errors.ts";
-import type { Admin } from "../../operate/admin-types.ts";
 import type { RepairInput } from "../../operate/repair-message.ts";
-import { confirmCount, deciderOf, type DecisionOptions } from "../command.ts";
+import { fateOf } from "../../store/quarantine/fate.ts";
+import { confirmCount, deciderOf, type DecisionOptions, type Opened } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { allEntries } from "../flags/quarantine-filter.ts";
@@ -29,12 +29,12 @@ const shownRows = 100;
 /** Gives each message of a group without an id the one that it contains. Each repair is a decision. */
 export async function repairGroup(
   io: Io,
-  admin: Admin,
+  opened: Opened,
   changes: RepairInput,
   options: Options,
 ): Promise<void> {
   const { group, route, dryRun, json } = options;
-  const plan = await planRepairs(admin, { group, route }, changes);
+  const plan = await planRepairs(opened, { group, route }, changes);
   if (plan.length === 0) return io.say(`Group ${cell(group)} has no open entries without an id.`);
   const good = plan.filter(({ problem }) => problem === undefined);
   const bad = plan.filter(({ problem }) => problem !== undefined);
@@ -46,7 +46,7 @@ export async function repairGroup(
     if (good.length > 0) io.say(`${fit}: --expected ${good.length}`);
   } else for (const { problem } of bad.slice(0, 5)) io.say(problem!);
   if (good.length === 0) io.say("No entry of the group contains an id there.");
-  else if (!dryRun) await repairAll(io, admin, { good, changes, options, fit });
+  else if (!dryRun) await repairAll(io, opened, { good, changes, options, fit });
   if (bad.length > 0) {
     io.say(`${counted(bad.length, "entry is", "entries are")} left. Repair each with --id, or discard it.`);
     if (!dryRun || good.length === 0) io.end(exitCodes.foundSomething);
@@ -60,7 +60,7 @@ interface Repairs {
   readonly fit: string;
 }
 
-async function repairAll(io: Io, admin: Admin, { good, changes, options, fit }: Repairs): Promise<void> {
+async function repairAll(io: Io, opened: Opened, { good, changes, options, fit }: Repairs): Promise<void> {
   const { expected = good.length, json } = options;
   if (expected !== good.length) {
     const text = `${fit}, not ${expected}. Nothing was decided. Look again, and confirm the new number.`;
@@ -79,7 +79,12 @@ async function repairAll(io: Io, admin: Admin, { good, changes, options, fit }: 
       if (signal.aborted) break;
       tried++;
       try {
-        const decision = await admin.repair(entry, changes, decider);
+        if (await isTaken(opened, entry))
+          throw new InboxError(
+            "already-decided",
+            `Someone has decided about entry ${entry} since the preview.`,
+          );
+        const decision = await opened.admin.repair(entry, changes, decider);
         if (json) io.print(JSON.stringify({ id: entry, decision, kind: "repair" }));
         repaired++;
       } catch (error) {
@@ -97,17 +102,22 @@ async function repairAll(io: Io, admin: Admin, { good, changes, options, fit }: 
   if (repaired < good.length) io.end(exitCodes.foundSomething);
 }
 
+/** An entry stays open while a decision about many is carried out, and while a retried delivery waits to be read again. */
+const isTaken = async ({ admin, store }: Opened, id: string): Promise<boolean> =>
+  (await admin.entry(id))?.decisionId !== undefined || (await fateOf(store, id))?.is === "unread";
+
 /** Oldest first: if two entries would get the same id, the older one gets it. */
 async function planRepairs(
-  admin: Admin,
+  opened: Opened,
   filter: QuarantineFilter,
   changes: RepairInput,
 ): Promise<readonly Planned[]> {
+  const { admin } = opened;
   const plan: Planned[] = [];
   const taken = new Map<string, string>();
   for (const entry of await allEntries(admin, filter, ({ messageId }) => messageId === undefined)) {
     const whole = await admin.entry(entry);
-    if (whole?.status !== "open") continue;
+    if (whole?.status !== "open" || (await isTaken(opened, entry))) continue;
     try {
       const { tenant, producer, id } = await admin.repairedMessage(entry, changes);
       const name = JSON.stringify([whole.consumer, tenant, producer, id]);

@@ -1,12 +1,14 @@
 import { resolve } from "node:path";
-import { refuseStrayLists, type RedactionOptions } from "../../operate/redact.ts";
+import { hiddenOf } from "../../consumer/hidden-of.ts";
+import { withoutConsumer, type Hidden } from "../../message/hidden.ts";
+import { refuseStrayLists } from "../../operate/redact.ts";
 import type { PayloadKeys } from "../../store/sealer.ts";
 import { importModule } from "./import-module.ts";
 import type { Io } from "../io.ts";
 import { UsageError } from "../exit-codes.ts";
 
 /** The keys and the hidden parts of a command's consumer. Without one, the keys that the module of `--config` exports. */
-export interface Config extends RedactionOptions {
+export interface Config extends Hidden {
   /** As given to `postgres(pool, { payloadKeys })`. */
   readonly payloadKeys?: PayloadKeys | undefined;
 }
@@ -20,11 +22,11 @@ export async function loadConfig(io: Io, path: string | undefined): Promise<Conf
   const { declared } = io;
   const isOwn = !file || (declared !== undefined && resolve(file) === resolve(declared.path));
   const config = isOwn ? {} : configIn(file, await importModule(file));
-  if (declared === undefined) return config;
-  const { payloadKeys, redact, redactHeaders } = declared.definition;
+  if (declared === undefined) return { ...config, ...withoutConsumer };
+  const { payloadKeys } = declared.definition;
   if ((config.payloadKeys ?? payloadKeys) !== payloadKeys)
     throw new UsageError(`${file} contradicts ${declared.path}, which states the keys.`);
-  return { payloadKeys, redact, redactHeaders };
+  return { payloadKeys, ...hiddenOf(declared.definition) };
 }
 
 function configIn(file: string, module: Readonly<Record<string, unknown>>): Config {

@@ -29,6 +29,8 @@ export function bodyLine(body: ShownPayload, flag = "--payload"): string {
     case "bytes":
       return `${body.bytes} bytes that are no text; see ${flag}`;
     case "hidden":
+      if (body.needsConsumer)
+        return `hidden: ${body.bytes} bytes; give the module of its consumer with --module`;
       return `hidden: ${body.bytes} bytes in which the parts to hide cannot be found for sure`;
   }
 }

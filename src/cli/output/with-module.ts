@@ -13,6 +13,7 @@ export function withModule({ declared, configPath }: Io, line: string): string {
   const about = /inbox (?:resume (?!--)|(?:reconcile|retention (?:retire|set) .*) --consumer )(.*)/.exec(
     line,
   )?.[1];
+  if (declared === undefined && line.includes("inbox quarantine repair ")) flags.push(" --module MODULE");
   if (declared !== undefined && (about?.startsWith(`${shellWord(declared.definition.name)} `) ?? true)) {
     flags.push(` --module ${shellWord(declared.path)}`);
     // With such a module, the console takes no schema, and other commands would run in all schemas.

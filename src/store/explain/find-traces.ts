@@ -2,15 +2,15 @@ import type { FingerprintMode } from "../../message/fingerprint.ts";
 import type { Identity } from "../../message/message.ts";
 import { recordPlace } from "../../message/record-id.ts";
 import { query, transaction, type Connection, type StoreCore } from "../connection.ts";
-import { openErrors, type QuarantineRow } from "../quarantine/quarantine-row.ts";
+import { openError, openErrors, type QuarantineRow } from "../quarantine/quarantine-row.ts";
 import { historySql } from "../quarantine/list-quarantine.ts";
 import { queueColumns, queueOf, type QueueFilter } from "../queue/queue-name.ts";
 import { waitingColumns, type WaitingRow } from "../queue/list-waiting.ts";
 import { comparable } from "../safe-text.ts";
 import { isLiveSchedule } from "../workers/schedule.ts";
 import { ignoredDigestSql } from "../ledger/ignored.ts";
-import { splitError } from "../../message/error-place.ts";
-import { hideEcho, hideInResponse } from "../../message/hide-echo.ts";
+import { isOwn } from "../../message/hidden.ts";
+import { hideInResponse } from "../../message/hide-echo.ts";
 import { givenValue, hasProducer, hasValue, soughtProducer, soughtValue } from "../decoded-values.ts";
 
 /** An attempt that failed, or any attempt to send an effect. */
@@ -289,17 +289,14 @@ interface Standing extends LedgerRow, Pick<Traces, "at" | "ignoredAt" | "request
 }
 
 /** An answer can quote the effect, so it is encrypted like an error. */
-async function openAttempt(
-  { sealer, hiddenEcho }: StoreCore,
-  attempt: AttemptRow,
-  { destination }: TraceName,
-): Promise<AttemptRow> {
+async function openAttempt(store: StoreCore, attempt: AttemptRow, name: TraceName): Promise<AttemptRow> {
   const { error, result } = attempt;
-  const hidden = destination === undefined ? undefined : hiddenEcho;
+  const echo = name.destination === undefined ? undefined : store.hiddenEcho;
+  const isShown = result !== undefined && isOwn(store.hidden, name);
   return {
     ...attempt,
-    ...(error === undefined ? { error } : splitError(hideEcho(await sealer.openText(error), hidden))),
-    result: result === undefined ? undefined : hideInResponse(await sealer.openText(result), hidden),
+    ...(error === undefined ? { error } : await openError(store, name, error)),
+    result: isShown ? hideInResponse(await store.sealer.openText(result), echo) : undefined,
   };
 }
 

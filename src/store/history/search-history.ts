@@ -1,4 +1,5 @@
 import { textSearch, type SearchedBody } from "../../message/text-search.ts";
+import type { Owned } from "../../message/hidden.ts";
 import type { StoreCore } from "../connection.ts";
 import type { Body } from "../sealer.ts";
 import { cursorParts, scanHistory, type HistoryFilter, type ScanOptions } from "./find-history.ts";
@@ -12,7 +13,7 @@ export interface Unsearched {
   readonly keyMissing: number;
   /** They do not decrypt with their key. */
   readonly damaged: number;
-  /** Their payloads are hidden as a whole, because the redacted parts cannot be found in them. */
+  /** Their payloads are hidden as a whole, because the redacted parts cannot be found in them, or another consumer owns them. */
   readonly redacted: number;
   /** Their payloads are not UTF-8, or have a part that cannot be read, such as gzip in Base64. */
   readonly notText: number;
@@ -38,8 +39,10 @@ export interface SearchOptions extends Pick<ScanOptions, "order" | "after" | "wi
   /** How long to look, in milliseconds. Default: it reads to the end. */
   readonly withinMs?: number | undefined;
   /** What the reader may see of a body. Only that is searched. `hidden`: the payload is left out as a whole. Default: all of it. */
-  readonly visible?: ((body: Body) => SearchedBody & { readonly hidden?: boolean }) | undefined;
+  readonly visible?: ((body: Body, item: Owned) => Visible) | undefined;
 }
+
+type Visible = SearchedBody & { readonly hidden?: boolean };
 
 /** Whether a body has a text, or why that is unknown. */
 export type Verdict = "found" | "absent" | keyof Unsearched;
@@ -48,7 +51,7 @@ export type Verdict = "found" | "absent" | keyof Unsearched;
 export function judgeBody(
   body: Body | Unreadable,
   search: ReturnType<typeof textSearch>,
-  visible: NonNullable<SearchOptions["visible"]>,
+  visible: (body: Body) => Visible,
 ): Verdict {
   if (body === "gone") return "absent";
   if (typeof body === "string") return body === "damaged" ? body : "keyMissing";
@@ -79,7 +82,7 @@ export async function searchHistory<Outcome extends string = HistoryOutcome>(
 
   async function judge(entry: HistoryEntry<Outcome>): Promise<Verdict> {
     if (search === undefined || hasIdOrKey(store, entry.row, text!)) return "found";
-    return judgeBody(await entry.open(), search, visible);
+    return judgeBody(await entry.open(), search, (body) => visible(body, entry.row));
   }
 
   for await (const { entries, next } of scanHistory<Outcome>(store, filter, {

@@ -1,7 +1,9 @@
 import type { StoreFacts } from "../connection.ts";
 import { queueColumns } from "../queue/queue-name.ts";
 import { splitError } from "../../message/error-place.ts";
+import { isOwn, type Owned } from "../../message/hidden.ts";
 import { hideEcho } from "../../message/hide-echo.ts";
+import { jsonReasons } from "../json-reasons.ts";
 
 /**
  * `open`: needs a decision. `retried`: was given back unchanged. `repaired`: was given back with another payload or id.
@@ -81,23 +83,28 @@ export const quarantineColumns = `
 /** The column `source` of a row `q`, by primary key. */
 export const sourceColumn = "(select s.source from inbox.waiting s where s.position = q.position) as source";
 
+/** Decrypts an error. That of an effect may quote a response. Unless its consumer says what to hide there, only the reasons are kept. */
+export async function openError(
+  store: StoreFacts,
+  item: Owned,
+  sealed: string,
+): Promise<ReturnType<typeof splitError>> {
+  let text = await store.sealer.openText(sealed);
+  if (item.destination === undefined) return splitError(text);
+  if (!isOwn(store.hidden, item)) {
+    const json = jsonReasons(text, (reason) => reason);
+    text = json === undefined ? hideEcho(text, /(?=\{\s*")/) : json.before + json.reasons + json.after;
+  }
+  return splitError(hideEcho(text, store.hiddenEcho));
+}
+
 /** Decrypts the errors of rows. An error that cannot be decrypted says so in its place. */
-export const openErrors = <Row extends { readonly error?: string | undefined }>(
-  { sealer, hiddenEcho }: StoreFacts,
+export const openErrors = <Row extends Owned & { readonly error?: string | undefined }>(
+  store: StoreFacts,
   rows: readonly Row[],
 ): Promise<readonly Row[]> =>
   Promise.all(
     rows.map(async (row) =>
-      row.error === undefined
-        ? row
-        : {
-            ...row,
-            ...splitError(
-              hideEcho(
-                await sealer.openText(row.error),
-                "destination" in row && row.destination !== undefined ? hiddenEcho : undefined,
-              ),
-            ),
-          },
+      row.error === undefined ? row : { ...row, ...(await openError(store, row, row.error)) },
     ),
   );

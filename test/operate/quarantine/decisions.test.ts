@@ -71,7 +71,11 @@ test("a repair keeps the payload that arrived, and shows what changed", async (t
   await admin.repair(id, { payload: '{"amount":12,"card":"4222"}' }, ann);
   const shown = await admin.show(id);
   assert.equal(shown?.status, "repaired");
-  assert.deepEqual(shown.body?.payload, { kind: "text", text: '{"amount":"12","card":"***"}', bytes: 29 });
+  assert.deepEqual(shown.body?.payload, {
+    kind: "text",
+    text: '{"amount":"12","card":"***:/card"}',
+    bytes: 29,
+  });
   assert.match(shown.repaired?.diff ?? "", /^-  "amount": "12",$/m);
   assert.match(shown.repaired?.diff ?? "", /^\+  "amount": 12,$/m);
   assert.match(shown.repaired?.diff ?? "", /Redacted parts are not compared/);

@@ -229,7 +229,7 @@ test("encrypted payloads are shown to those who have the keys, stay encrypted af
   assert.equal(entry!.error, 'no account "secret"');
   const redacted = createAdmin({ store: hiding(store, { redact: ["/card"] }) });
   const shown = await redacted.show(entry!.id);
-  assert.deepEqual(shown!.body!.payload, { kind: "text", text: '{"card":"***"}', bytes: 27 });
+  assert.deepEqual(shown!.body!.payload, { kind: "text", text: '{"card":"***:/card"}', bytes: 27 });
   assert.deepEqual(shown!.body!.headers, { authorization: "***", trace: "t" });
   assert.equal(
     Buffer.from((await admin.entry(entry!.id))!.body!.payload!).toString(),

@@ -7,6 +7,7 @@ import { desk } from "../../console/desk.ts";
 import { inTransaction } from "../../outbox/support.ts";
 import { effect, startRelay, until } from "../../relay/support.ts";
 import { ann } from "./support.ts";
+import { ownModule } from "../../cli/own-module.ts";
 
 test("an effect that may have arrived is repaired only after someone says that it has not", async (t) => {
   const database = await testDesk(t);
@@ -48,6 +49,7 @@ test("an effect that may have arrived is repaired only after someone says that i
     file("90.txt", "90"),
     "--why",
     "a typo",
+    ...ownModule(database, { name: "orders" }),
   ];
   const { code, stderr } = await inbox(...words);
   assert.deepEqual([code, await statusOf("command")], [1, "open"]);

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as fc from "fast-check";
+import { pointerTree } from "../../../src/message/json-pointer.ts";
+import { putBack } from "../../../src/operate/hidden-parts.ts";
 import { createRedaction } from "../../../src/operate/redact.ts";
 
 test("a named part is hidden and everything else stays as it is written", () => {
@@ -58,24 +60,50 @@ test("what is no JSON pointer is refused by name", () => {
   });
 });
 
-test("hidden parts keep their values in an edited copy, and nothing is guessed", () => {
-  const { restore } = createRedaction({ redact: ["/card/number", "/people/*/phone"] });
-  const original = Buffer.from(
-    '{"card":{"number":4111111111111111},"people":[{"phone":"1","n":1},{"phone":"2","n":2}],"a":1}',
-  );
-  const edit = (text: string): unknown => restore(text, original);
-  assert.equal(edit('{"a":2,"card":{"number":"***"}}'), '{"a":2,"card":{"number":4111111111111111}}');
-  assert.equal(edit('{"card":{"number":5}}'), '{"card":{"number":5}}');
-  assert.equal(edit('{"a":"***"}'), '{"a":"***"}', "nothing was hidden here");
-  assert.equal(
-    edit('{"people":[{"phone":"***","n":9},{ "phone": "***", "n": 2 }]}'),
-    '{"people":[{"phone":"1","n":9},{ "phone": "2", "n": 2 }]}',
-  );
-  for (const unclear of [
-    '{"people":[{"phone":"***","n":2}]}',
-    '{"people":[{"phone":"***","n":2},{"phone":"***","n":1}]}',
-    '{"people":[{"phone":"***","n":1},{"phone":"***","n":2},{"phone":"***","n":3}]}',
-    '{"card":{"number":"***"}',
+const redact = ["/card/number", "/people/*/phone", "/pin"];
+const original =
+  '{"card":{"number":4111111111111111},"people":[{"phone":"0171-0001","n":1},{"phone":"0171-0002","n":2,"note":"***"}],"pin":"***","text":"***:/pin"}';
+const edit = (text: string): string => putBack(pointerTree(redact, "redact"), text, original, "");
+
+test("a placeholder names the place of its value, and gives that value back wherever it stays hidden", () => {
+  const shown = createRedaction({ redact }).payload(original, "")!;
+  assert.match(shown, /"number":"\*\*\*:\/card\/number".*"phone":"\*\*\*:\/people\/1\/phone"/);
+  assert.equal(edit(shown), original);
+  for (const [edited, stored] of [
+    ['{"a":2,"card":{"number":"***:\\/card\\/number"}}', '{"a":2,"card":{"number":4111111111111111}}'],
+    [
+      '{"people":[{"phone":"***:/people/1/phone","n":20,"note":"***"},{"phone":"***:/people/0/phone"}]}',
+      '{"people":[{"phone":"0171-0002","n":20,"note":"***"},{"phone":"0171-0001"}]}',
+    ],
+    ['{"pin":["***:/people/0/phone"]}', '{"pin":["0171-0001"]}'],
+  ] as const)
+    assert.equal(edit(edited), stored);
+});
+
+test("stars that are a user's text, and values that are written out, stay as they are", () => {
+  for (const text of [
+    original,
+    original.replace('"n":1', '"n":1,"rating":"***"'),
+    '{"card":{"number":"****1111"},"people":[{"phone":"0171-0002","note":"***"}]}',
+    '{"renamed":"***:/pin"}',
+    "no JSON",
   ])
-    assert.throws(() => edit(unclear), { code: "decision-needs" }, unclear);
+    assert.equal(edit(text), text);
+  assert.equal(putBack(pointerTree(redact, "redact"), "a *** b", "a *** c", ""), "a *** b");
+});
+
+test("a hidden value that would be shown or lost is refused, and broken JSON with its position", () => {
+  for (const [text, message] of [
+    ['{"payer":{"number":"***:/card/number"}}', /would be shown at "\/payer\/number"/],
+    ['{"payer":{"number":4111111111111111}}', /would be shown at "\/payer\/number"/],
+    ['{"payer":{"number":"***:/payer/number"}}', /name no hidden value/],
+    ['{"payer":{"number":"***"}}', /name no hidden value/],
+    ['{"card":{"number":"***"}}', /name no hidden value/],
+    ['{"card":{"number":"\\u002a**"}}', /name no hidden value/],
+    ['{"card":{"number":"***:/card/numbr"}}', /name no hidden value/],
+    ['{"a":"card ***:/card/number"}', /name no hidden value/],
+    ['{"card":{"number":"***","number":"***"}}', /a key twice/],
+    ['{"card":\n{"number":"***:/card/number",}}', /line 2, column 30/],
+  ] as const)
+    assert.throws(() => edit(text), { code: "decision-needs", message }, text);
 });

@@ -1,0 +1,17 @@
+import { familyOf } from "../message/descent.ts";
+import type { Hidden } from "../message/hidden.ts";
+import { detourIn } from "../store/many-schemas/detour-name.ts";
+import type { ConsumerDefinition } from "./definition.ts";
+
+/** What a consumer hides. It owns the messages and effects of its former name, its versions and its corrections too. */
+export function hiddenOf(definition: ConsumerDefinition): Hidden {
+  const { name, formerConsumer = name, outbox, schema, redact, redactHeaders } = definition;
+  const consumers = [name, formerConsumer].map(familyOf);
+  const producers = outbox?.producer === undefined ? consumers : [familyOf(outbox.producer)];
+  const owns: Hidden["owns"] = ({ consumer = "", destination, producer }) => {
+    if (destination !== undefined) return producer === undefined || producers.includes(familyOf(producer));
+    const waitsFor = typeof schema === "function" ? detourIn(consumer)?.consumer : undefined;
+    return [consumer, waitsFor ?? consumer].some((one) => consumers.includes(familyOf(one)));
+  };
+  return { redact, redactHeaders, owns };
+}
