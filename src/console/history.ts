@@ -21,14 +21,9 @@ import { hiddenFields } from "./selection.ts";
 import { capital } from "./show.ts";
 import { link, type Query, type Visit } from "./visit.ts";
 
-const typedFields = {
-  text: "Contains",
-  type: "Type",
-  key: "Key",
-  tenant: "Tenant",
-  producer: "Producer",
-  id: "Id",
-};
+const typedFields = { text: "Contains", type: "Type", key: "Key", tenant: "Tenant" } as const;
+/** The form shows these only if the address has them. */
+const namingFields = { producer: "Producer", id: "Id" } as const;
 /** The labels of a range of time. */
 export const timeFields = { since: "From (UTC)", until: "Until (UTC)" } as const;
 const names = [
@@ -36,7 +31,7 @@ const names = [
   "route",
   "destination",
   "outcome",
-  ...Object.keys({ ...typedFields, ...timeFields }),
+  ...Object.keys({ ...typedFields, ...namingFields, ...timeFields }),
 ];
 
 /** What routes have applied or ignored, or the effects of a destination that have ended, newest first. */
@@ -93,7 +88,7 @@ async function filterForm(visit: Visit, given: Query): Promise<Html> {
   return html`<form class="filter" action="${link(visit, "history")}" aria-label="Filter">
 ${hiddenFields({ consumer, destination })}${destination === undefined && (await routeChoice(visit, given))}
 <label>Outcome <select name="outcome">${[outcome("", "Any"), outcomesOf(destination).map((one) => outcome(one, capital(one)))]}</select></label>
-${Object.entries(typedFields).map((field) => filterInput(given, field))}${Object.entries(timeFields).map((field) => filterInput(given, field, "2030-01-31 12:00"))}<button>Filter</button></form>`;
+${Object.entries(typedFields).map((field) => filterInput(given, field))}${Object.entries(namingFields).map((field) => given[field[0]] !== undefined && filterInput(given, field))}${Object.entries(timeFields).map((field) => filterInput(given, field, "2030-01-31 12:00"))}<button>Filter</button></form>`;
 }
 
 /** Links to the history of the routes and to that of each destination, if any destination has one. */

@@ -103,8 +103,7 @@ export async function message(visit: Visit): Promise<Page> {
 <h1>${shownId(named, 200)}</h1>
 <p>${isOnlyIgnored(one) ? is("", "Ignored: no handler took it, or its handler returned ignored(…), so another copy can still be applied") : stateOf(one)}</p>
 ${openEntries.map((entry) => html`<p>${is("bad", "")}<a href="${link(visit, `entry/${entry}`)}">Decide on entry ${entry}</a></p>`)}
-${hasExpired && html`<p>Its lifetime ended at ${time(waiting!.expiresAt!, now, true)}, so no relay will send it.</p>`}
-${one.pauses?.map((pause) => pauseText(visit, pause))}
+${hasExpired ? html`<p>Its lifetime ended at ${time(waiting!.expiresAt!, now, true)}, so no relay will send it.</p>` : one.pauses?.map((pause) => pauseText(visit, pause))}
 ${waiting !== undefined && !hasExpired && !waitsOnlyForPause(one) && html`<p>${waitText(visit, one)}</p>`}
 ${hasFailed && html`<p>Last error: <code>${short(waiting.error, 4_000)}</code></p>`}
 ${one.causedBy && causeText(visit, one.causedBy)}
