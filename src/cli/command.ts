@@ -22,10 +22,11 @@ import type { Io } from "./io.ts";
 import { refuseIfLocked } from "./database/lock-notice.ts";
 import { serveMetrics } from "./service/metrics-server.ts";
 import { moduleOption, schemaOption } from "./flags/options.ts";
-import { warnOfUnknown } from "./flags/typed-values.ts";
+import { refuseUnknownNames } from "./flags/named.ts";
 import type { ConsumerDefinition } from "../consumer/definition.ts";
 import { familyOf } from "../message/descent.ts";
 import { ownHistories } from "../store/history/destination-history.ts";
+import type { QueueFilter } from "../store/queue/queue-name.ts";
 import { ownRoutes } from "../store/queue/route-names.ts";
 import { ownHidden } from "../message/hidden.ts";
 
@@ -88,10 +89,6 @@ export interface Opened {
   readonly description: string;
 }
 
-/** The options that name a consumer, a route or a destination which should exist. */
-type QueueOption = "destination" | "consumer" | "route" | "of" | "successor";
-type NamedQueues = { readonly [Name in QueueOption]?: string | undefined };
-
 /** What a command replaces in a declared consumer. */
 interface Changing {
   readonly changes?: ConsumerChanges;
@@ -100,7 +97,7 @@ interface Changing {
 /** Connects, runs `use`, disconnects, and resolves with what `use` did. */
 export async function withStore<Result>(
   io: Io,
-  options: Omit<StoreOptions, "json"> & Partial<OpenOptions> & NamedQueues & Changing,
+  options: Omit<StoreOptions, "json"> & Partial<OpenOptions> & QueueFilter & Changing,
   use: (opened: Opened) => Promise<Result>,
 ): Promise<Result> {
   const { schema, local = "existing", maxConnections = 1, answerMs, metrics } = options;
@@ -131,8 +128,7 @@ export async function withStore<Result>(
     };
     if (metrics !== undefined)
       server = await serveMetrics(io, metrics, stores === undefined ? store : undefined);
-    const consumer = [options.consumer, options.of, options.successor];
-    await warnOfUnknown(io, store, { consumer, destination: [options.destination], route: [options.route] });
+    await refuseUnknownNames(io, store);
     return await use({
       store,
       stores: isSchemaStores(parts?.store) ? parts.store : stores,

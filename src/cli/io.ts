@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { createInterface } from "node:readline/promises";
+import type { Command } from "commander";
 import { printable } from "../util/show-value.ts";
 import type { Logger } from "../observe/log.ts";
 import { exitCodes, type ExitCode } from "./exit-codes.ts";
@@ -40,6 +41,8 @@ export interface Io {
   readonly declared?: DeclaredModule | undefined;
   /** The value of `--config`. */
   readonly configPath?: string | undefined;
+  /** The command that is running, once its options are read. */
+  running?: Command;
   /** Sets the exit code. Without a call it is `fine`. */
   end(code: ExitCode): void;
   exitCode(): ExitCode;

@@ -8,6 +8,7 @@ import type { Message } from "../message/message.ts";
 import { hasPayload } from "../message/same-payload.ts";
 import { showValue } from "../util/show-value.ts";
 import { DigestSet } from "../operate/digest-set.ts";
+import { Confirmed } from "../operate/replay/confirmed.ts";
 import { findGaps } from "../operate/replay/history-gaps.ts";
 import {
   historyEntries,
@@ -55,13 +56,15 @@ export interface IgnoredMessages {
   readonly leftOut: ApplyCounts;
   /** What the history may lack in that time, such as messages that were ignored before it began. */
   readonly gaps: readonly string[];
-  /** Records the decision, and gives the handler at most `wouldRun` messages. It ends at once if the route is paused. */
+  /** Records the decision, and gives the handler only messages that `wouldRun` has counted. It ends at once if the route is paused. */
   apply(decider: Decider, warn: (text: string) => void): Promise<ApplyReport>;
 }
 
 export interface ApplyReport extends ApplyCounts {
   readonly decision: string;
   readonly paused: boolean;
+  /** Messages that match now and were not counted. They stay ignored. */
+  readonly uncounted: number;
 }
 
 /** Counts the ignored messages of a route. Rejects with `invalid-option`, or if one of them cannot be decrypted. */
@@ -73,14 +76,15 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
     throw invalidOption(`The route ${route.name} has no history in this module. Give it the option history.`);
   const { from: since, until, type } = checkedRange({ history: given });
   const history = await historyOfRoute(consumer, place);
-  const now = (await databaseTime(store)).getTime() + 1;
-  const end = new Date(Math.min(now, until?.getTime() ?? now));
-  const filter = { outcome: "ignored", since, until: end } as const;
-  const chosen = (counts: ApplyCounts): AsyncIterable<Message> =>
-    choose({ ...place, history }, { ...filter, type }, counts);
+  const endNow = async (): Promise<Date> =>
+    new Date(Math.min((await databaseTime(store)).getTime() + 1, until?.getTime() ?? Infinity));
+  const filter = { outcome: "ignored", since, until: await endNow() } as const;
+  const chosen = (counts: ApplyCounts, end: Date): AsyncIterable<Message> =>
+    choose({ ...place, history }, { ...filter, type, until: end }, counts);
   const leftOut = { ...noCounts };
-  let wouldRun = 0;
-  for await (const _ of chosen(leftOut)) wouldRun++;
+  const confirmed = new Confirmed();
+  for await (const message of chosen(leftOut, filter.until)) confirmed.add(message, true);
+  const wouldRun = confirmed.unmet;
   // An erased row has no type any more.
   for await (const _ of historyEntries(history, filter, { erased: "only" })) leftOut.erased++;
 
@@ -107,14 +111,15 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
     );
     const counts = { ...noCounts, erased: leftOut.erased };
     const failedKeys = new Set<string>();
-    let [left, paused] = [wouldRun, false];
+    let paused = false;
     let notedAt = performance.now();
-    for await (const message of chosen(counts)) {
+    // It reads up to the present, because a counted message has a later time if its sender has repeated it since.
+    for await (const message of chosen(counts, await endNow())) {
       if (performance.now() - notedAt > 250) {
-        await noteProgress(store, decision, { done: counts.applied, left });
+        await noteProgress(store, decision, { done: counts.applied, left: confirmed.unmet });
         notedAt = performance.now();
       }
-      if (left-- === 0) break;
+      if (!confirmed.admits(message)) continue;
       const key = message.key === undefined ? undefined : `${message.tenant}\0${message.key}`;
       if (key !== undefined && failedKeys.has(key)) {
         counts.heldBack++;
@@ -130,12 +135,17 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
         warn(`${showValue(message.id)} was not applied: ${engine.log.textOf(processed.error)}`);
     }
     await amendDecision(store, decision, { appliedFromHistory: counts.applied });
-    const unapplied = counts.failed + counts.heldBack + (paused ? left + 1 : 0);
+    const unapplied = counts.failed + counts.heldBack + (paused ? confirmed.unmet + 1 : 0);
     await noteProgress(store, decision, { done: counts.applied, left: unapplied });
-    return { decision, ...counts, paused };
+    return { decision, ...counts, paused, uncounted: confirmed.uncounted };
   }
-  // A gap is only worth a warning here, so it must not cost a reading of the whole ledger.
-  const gaps = await findGaps(history, { from: since, until: end, withIgnored: true, sample: 2_000 });
+  // A gap stops nothing here, so it must not cost a reading of the whole ledger.
+  const gaps = await findGaps(history, {
+    from: since,
+    until: filter.until,
+    withIgnored: true,
+    sample: 2_000,
+  });
   return { wouldRun, leftOut, gaps, apply };
 }
 

@@ -88,11 +88,11 @@ export function isIgnoredBy({ ignore }: OpenRoute, handler: unknown, message: Me
   }
 }
 
-/** Makes the source, which ends at `until`. Rejects with `replay-refused` if a rebuild or a projection may miss messages. */
+/** Makes the source, which ends at `until`. Rejects with `replay-refused` if the replay may miss messages. */
 export async function historyFor(
   given: FromHistory,
   parts: HistoryParts,
-): Promise<ReplaySource & { readonly until: Date }> {
+): Promise<ReplaySource & { readonly until: Date; readonly erased: number }> {
   const { route, store, target, allowDoubts, warn } = parts;
   const range = checkedRange(given);
   if (target.of === undefined)
@@ -106,7 +106,6 @@ export async function historyFor(
   const whose = `The history of the route ${route.name} in ${showValue(target.of)}`;
   function doubt(gaps: readonly string[]): void {
     const text = `${whose} is not complete. ${gaps.join(" ")}`;
-    if (isCorrection) return warn(`${text} The correction does not reach those messages.`);
     if (allowDoubts === true) return warn(text);
     throw new InboxError(
       "replay-refused",
@@ -118,7 +117,7 @@ export async function historyFor(
   const period = { from, until, withIgnored: !isCorrection };
   const gaps = [...(await findGaps(history, period)), ...(await otherNames(history, filter, parts))];
   if (gaps.length > 0) doubt(gaps);
-  await warnOfErased(history, filter, (text) => warn(`${whose} ${text}`));
+  const erased = await warnOfErased(history, filter, (text) => warn(`${whose} ${text}`));
   const unknown = history.home === undefined ? await unknownType(store, { type }) : undefined;
   if (unknown !== undefined) warn(unknown.join(" "));
   const deleted = await deletedFrom(history, from);
@@ -141,7 +140,11 @@ export async function historyFor(
     range.until && `until ${range.until.toISOString()}`,
     type && `of type ${type}`,
   ];
-  return { ...historySource([`history:${target.of}`, ...limits.filter(Boolean)].join(" "), read), until };
+  return {
+    ...historySource([`history:${target.of}`, ...limits.filter(Boolean)].join(" "), read),
+    until,
+    erased,
+  };
 }
 
 const aTime = mustBe("a date from 1970 on", (value) => value instanceof Date && value.getTime() >= 0);
@@ -181,12 +184,12 @@ async function isWanted(
   return true;
 }
 
-/** An erased row has no type, so it counts whatever type is asked for. */
+/** An erased row has no type, so it counts whatever type is asked for. Resolves with their number. */
 async function warnOfErased(
   history: RouteHistory,
   filter: HistoryFilter,
   warn: (text: string) => void,
-): Promise<void> {
+): Promise<number> {
   const ids: string[] = [];
   let count = 0;
   for await (const { row } of historyEntries(history, filter, { erased: "only" }))
@@ -196,6 +199,7 @@ async function warnOfErased(
     warn(
       `has ${count} erased ${count === 1 ? "message" : "messages"}, which the replay leaves out: ${ids.join(", ")}${more}.`,
     );
+  return count;
 }
 
 /** Warns of the history of other routes. Returns a finding for each name that the original itself does not declare any more. */

@@ -87,6 +87,8 @@ export interface OpenReplay {
   readonly warn: (text: string) => void;
   /** Where it stops reading, if its source is the history. */
   readonly until: Date | undefined;
+  /** How many messages of that history are erased. */
+  readonly erased: number;
 }
 
 /** Opens the consumer for a replay. Rejects with `invalid-option` or `replay-refused`. */
@@ -114,7 +116,7 @@ export async function openReplay(
   const warn = given.onWarning ?? ((text: string) => log.warn(text));
   const parts = { route, routes: [...routes.values()], store, home, warn };
   const isHistory = typeof make === "object" && make !== null && "history" in make;
-  const source: ReplaySource & { readonly until?: Date } =
+  const source: ReplaySource & { readonly until?: Date; readonly erased?: number } =
     typeof make === "function"
       ? formatted(route, make)
       : isHistory
@@ -148,6 +150,7 @@ export async function openReplay(
     },
     warn,
     until: source.until,
+    erased: source.erased ?? 0,
   };
 }
 

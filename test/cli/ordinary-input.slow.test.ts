@@ -203,10 +203,10 @@ test("a repair that breaks JSON is refused, and mistyped retention gets a warnin
     assert.match(stderr, /cannot be repaired. Its payload was JSON/);
   }
   const { stderr } = await desk.inbox("retention", "set", "6m", "--consumer", "Accounting", ...why);
-  assert.match(stderr, /m means minutes.*\n.*Known consumers: "accounting"/);
+  assert.match(stderr, /m means minutes.*\n.*There are: "accounting"/);
 });
 
-test("every command warns of a consumer that it does not know, and of minutes", async (t) => {
+test("every command refuses a consumer that it does not know, and warns of minutes", async (t) => {
   const desk = await testDesk(t);
   await quarantine(desk);
   const wrong = ["--consumer", "Accounting"];
@@ -277,7 +277,7 @@ test("identify and run name the limit of a document with too many messages", asy
   }
 });
 
-test("commands warn of an unknown destination, and a replay of an unknown consumer", async (t) => {
+test("commands refuse an unknown destination, and a replay an unknown consumer", async (t) => {
   const desk = await testDesk(t);
   await quarantine(desk);
   const outbox = testOutbox({ store: desk.store, producer: "shop" });
@@ -287,7 +287,7 @@ test("commands warn of an unknown destination, and a replay of an unknown consum
   await client.query("commit").finally(() => client.release());
   for (const words of [["waiting"], ["quarantine", "list"], ["explain", "1"]]) {
     const { stderr } = await desk.inbox(...words, "--destination", "emial");
-    assert.match(stderr, /No destination "emial" is in use here\. Destinations in use: "email"/);
+    assert.match(stderr, /No destination "emial" is known here\. There are: "email"/);
   }
   assert.doesNotMatch((await desk.inbox("waiting", "--destination", "email")).stderr, /warning/);
   const module = consumerModule(dirname(desk.file("empty", "")), "credit", { schema: desk.schema });

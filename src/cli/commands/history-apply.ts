@@ -5,6 +5,7 @@ import { confirmAtMost, deciderOf, decisionCommand, neededModule, type DecisionO
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { routeOption, time, wholeNumber } from "../flags/options.ts";
 import type { Io } from "../io.ts";
+import { unconfirmedLines } from "../output/replay-output.ts";
 import { counted, countsOf } from "../output/table.ts";
 import { unknownType } from "../../operate/show-history.ts";
 import { adviser, type Advise } from "../output/with-module.ts";
@@ -31,8 +32,9 @@ Examples:
   $ inbox history apply --module shop.ts --type refund.created --at-most 3 \\
       --why "refunds have a handler now"
 
-Exit code 3: the route is paused, or a message failed, is waiting or is in
-quarantine.`;
+Exit code 3: the route is paused, the history has a gap, or a message failed, is
+waiting, is in quarantine, was erased or came after the count. With --type, also
+if the handler still ignores one.`;
 
 /** `inbox history apply`: gives ignored messages to their route's handler. */
 export const historyApplyCommand = (io: Io): Command =>
@@ -64,14 +66,17 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
   const { wouldRun, leftOut, gaps } = ignored;
   if (gaps.length > 0)
     io.say(
-      `warning: The history is not complete. ${gaps.join(" ")} Ask the sender again for those that were ignored.`,
+      `The history is not complete. ${gaps.join(" ")} Ask the sender again for those that were ignored, or begin later with --since.`,
     );
   if (wouldRun === 0 && countsLine(leftOut) === "")
     io.say(
       `No ignored message fits. ${(await unknownType(place.store, { type }))?.join(" ") ?? `See their types: ${advise("history list")} --outcome ignored`}`,
     );
   const fit = `${counted(wouldRun, "ignored message", "ignored messages")} would run`;
+  const isPartial = ({ erased, stillIgnored }: ApplyCounts): boolean =>
+    gaps.length + erased > 0 || (type !== undefined && stillIgnored > 0);
   if (options.dryRun || wouldRun === 0) {
+    if (!options.dryRun && isPartial(leftOut)) io.end(exitCodes.foundSomething);
     if (json) io.print(JSON.stringify({ wouldRun, ...leftOut }));
     else io.print([fit, countsLine(leftOut)].filter(Boolean).join(". Left out: ") + ".");
     return;
@@ -84,7 +89,7 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
   );
   const advice = adviceFor(report, advise);
   for (const line of advice) io.say(line);
-  if (advice.length > 0) io.end(exitCodes.foundSomething);
+  if (advice.length > 0 || isPartial(report)) io.end(exitCodes.foundSomething);
 }
 
 const countsLine = (counts: ApplyCounts): string =>
@@ -104,6 +109,7 @@ const adviceFor = (report: ApplyReport, advise: Advise): readonly string[] =>
   [
     report.paused &&
       "The consumer or its route is paused, so the rest stays ignored. Resume it, and run this command again.",
+    ...unconfirmedLines({ uncounted: report.uncounted, unmet: 0 }),
     report.failed > 0 &&
       "What has failed or was held back stays ignored. Remove the cause, and run this command again.",
     report.waiting > 0 &&

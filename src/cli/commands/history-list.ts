@@ -9,7 +9,6 @@ import {
 } from "../../operate/show-history.ts";
 import type { HistoryRow } from "../../store/history/history-row.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
-import { fewSchemas } from "../database/each-schema.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { time, wholeNumber } from "../flags/options.ts";
 import { routeFilter } from "../flags/quarantine-filter.ts";
@@ -34,14 +33,16 @@ how far it got.
 A time needs its zone, and each filter takes one value. Whitespace around a
 value is trimmed, unless a stored message has exactly that value. With more than
 20 schemas, the command only names the schemas that it did not search
-completely, and exits with 3.
+completely.
 
 Examples:
   $ inbox history list --key ch_123
   $ inbox history list --route stripe --outcome ignored
   $ inbox history list --from 2030-01-31T10:00Z --until 2030-01-31T12:00Z
   $ inbox history list --text ann@example.com --exhaustive
-  $ inbox history list --destination email --key 4711`;
+  $ inbox history list --destination email --key 4711
+
+Exit code 3: the time ran out, or a payload could not be searched.`;
 
 /** `inbox history list`: one line for each message that a route has applied or ignored, or for each effect that has ended. */
 export const historyListCommand = (io: Io): Command =>
@@ -109,8 +110,7 @@ export const historyListCommand = (io: Io): Command =>
         if (stoppedAt !== undefined)
           io.say(`To search to the end, add --exhaustive. To go on: --after ${next}`);
         else if (next !== undefined) io.say(`There may be more: --after ${next}`);
-        // Among so many schemas, only the summary is shown.
-        if (gaps.length > 0 && (io.manySchemas?.length ?? 0) > fewSchemas) io.end(exitCodes.foundSomething);
+        if (gaps.length > 0) io.end(exitCodes.foundSomething);
       }),
     );
 

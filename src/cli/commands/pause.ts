@@ -1,9 +1,8 @@
 import type { Command } from "commander";
 import { checkedDecider } from "../../operate/decider.ts";
-import { checkConsumer } from "../../operate/pause-consumer.ts";
 import { findPart, otherPauses, turnAwayText } from "../../operate/pause-part.ts";
 import { isPartPaused, partName, recordPartPause, type Pausable } from "../../store/queue/part-pauses.ts";
-import { isPaused } from "../../store/queue/pauses.ts";
+import { isPaused, recordPause } from "../../store/queue/pauses.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions, type Opened } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
@@ -24,7 +23,7 @@ With --route, the consumer's other routes keep running. With --destination,
 handlers keep running, and their effects for that destination wait in order.
 Resume each pause separately.
 
-With --module, you can pause a route or destination before its first deployment.
+With --module, you can pause anything before its first deployment.
 If several consumers have the same route name, name the consumer. A route stays
 paused if you rename it with formerNames. Pausing a destination affects all
 consumers in the schema.
@@ -66,21 +65,21 @@ const commandTo = (kind: Kind, io: Io): Command =>
 
 async function decide(
   io: Io,
-  { admin, store }: Opened,
+  { store }: Opened,
   { kind, wanted, ...options }: DecisionOptions & { readonly kind: Kind; readonly wanted: Pausable },
 ): Promise<void> {
   const isWhole = (wanted.route ?? wanted.destination) === undefined;
-  const declared = Object.keys(io.declared?.definition.destinations ?? {}).map((destination) => ({
-    destination,
-  }));
-  if (isWhole) await checkConsumer(store, wanted.consumer!);
-  const part = isWhole ? wanted : await findPart(store, wanted, declared);
+  const part = wanted.route === undefined ? wanted : await findPart(store, wanted);
   let changed: boolean;
   if (options.dryRun)
     changed =
       (await (isWhole ? isPaused(store, part.consumer!) : isPartPaused(store, part))) !== (kind === "pause");
-  else if (isWhole) changed = await admin[kind](part.consumer!, await deciderOf(io, options));
-  else changed = await recordPartPause(store, { kind, part }, checkedDecider(await deciderOf(io, options)));
+  else {
+    const decider = checkedDecider(await deciderOf(io, options));
+    changed = await (isWhole
+      ? recordPause(store, { kind, consumer: part.consumer! }, decider)
+      : recordPartPause(store, { kind, part }, decider));
+  }
   const { done, same } = texts[kind];
   const name = partName(part, cell).replace(/^the /, isWhole ? "the " : "The ");
   io.say(`${name} ${changed ? `${options.dryRun ? "would be" : "is"} ${done}` : same}.`);

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { QueueFilter } from "../../store/queue/queue-name.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
+import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { duration } from "../flags/options.ts";
 import { addQueueOptions } from "../flags/quarantine-filter.ts";
@@ -18,7 +19,9 @@ redelivered, and replays still skip it.
 
 Examples:
   $ inbox quarantine purge --decided-before 90d --dry-run
-  $ inbox quarantine purge --decided-before 90d --why "kept for 90 days"`;
+  $ inbox quarantine purge --decided-before 90d --why "kept for 90 days"
+
+Exit code 3: some entries were locked, or you have stopped the command.`;
 
 /** `inbox quarantine purge`: deletes entries that were decided about long ago. */
 export const quarantinePurgeCommand = (io: Io): Command =>
@@ -34,8 +37,8 @@ export const quarantinePurgeCommand = (io: Io): Command =>
       withStore(io, options, async ({ admin }) => {
         const { decidedBefore: decidedBeforeMs, consumer, destination, json } = options;
         const chosen = { decidedBeforeMs, consumer, destination };
+        const entries = await admin.countPurgeable(chosen);
         if (options.dryRun) {
-          const entries = await admin.countPurgeable(chosen);
           if (json) io.print(JSON.stringify({ entries }));
           return io.say(`${counted(entries, "entry", "entries")} would be deleted.`);
         }
@@ -44,5 +47,8 @@ export const quarantinePurgeCommand = (io: Io): Command =>
         const deleted = await admin.purge(chosen, decider, signal).finally(cancel);
         if (json) io.print(JSON.stringify({ deleted, removed: deleted }));
         io.say(`${counted(deleted, "entry", "entries")} deleted.`);
+        if (deleted >= entries || (await admin.countPurgeable(chosen)) === 0) return;
+        io.say("Some entries are left. Run the command again.");
+        io.end(exitCodes.foundSomething);
       }),
     );

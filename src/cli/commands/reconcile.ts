@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import { listFields, type SentColumns } from "../../operate/reconcile/list-record.ts";
+import { refuseUnknown } from "../../operate/known-names.ts";
 import { reconcile } from "../../operate/reconcile/reconcile.ts";
 import { sentFile } from "../../operate/reconcile/sent-file.ts";
 import { sentInbox, sentQuery } from "../../operate/reconcile/sent-query.ts";
@@ -17,11 +18,11 @@ import type { Io } from "../io.ts";
 import { duration, moduleOption, routeOption, schemaOption, time, wholeNumber } from "../flags/options.ts";
 import { variable } from "../loader/packages.ts";
 import { createPrinter, needsAttention } from "../output/reconcile-output.ts";
-import { warnOfUnknown } from "../flags/typed-values.ts";
 import { readTextFile } from "../input/read-input.ts";
 
 interface Options extends StoreOptions {
   readonly consumer: string;
+  readonly route?: string;
   readonly file?: string;
   readonly query?: string;
   readonly queryFile?: string;
@@ -63,8 +64,8 @@ Examples:
       --sent-database SHOP_URL --query-file sent.sql --since 2026-11-29
   $ inbox reconcile --consumer projection --other-consumer accounting --json
 
-Exit code 3: something is missing, extra, conflicting, in quarantine or
-unaccounted for.`;
+Exit code 3: something is missing, extra, conflicting, in quarantine,
+unaccounted for or unchecked.`;
 
 /** `inbox reconcile`: compares what was sent with what a consumer has applied. */
 export const reconcileCommand = (io: Io): Command =>
@@ -115,12 +116,22 @@ export const reconcileCommand = (io: Io): Command =>
           const spooled = directory && (await spoolStdin(directory));
           const { difference: onDifference, report } = createPrinter(io, options.json, options.limit);
           const sentPool = sentDatabase?.pool ?? pool;
-          const sentStore = postgres(sentPool, { schema: options.otherSchema });
-          await warnOfUnknown(io, sentStore, { consumer: [options.otherConsumer] });
+          const { otherConsumer: name, otherSchema: schema } = options;
+          if (name !== undefined)
+            await refuseUnknown(postgres(sentPool, { schema }), { kind: "consumer", name });
           const sent = sourceOf(options, sentPool, spooled);
           const producers = producer === undefined ? undefined : [producer];
+          const routes = store.routes?.filter(({ route }) => route === (options.route ?? route));
           const span = { since, until, marginMs };
-          const found = await reconcile({ store, consumer, sent, producers, tenant, ...span, onDifference });
+          const found = await reconcile({
+            store: { ...store, routes },
+            consumer,
+            sent,
+            producers,
+            tenant,
+            ...span,
+            onDifference,
+          });
           report(found);
           if (needsAttention(found)) io.end(exitCodes.foundSomething);
         } finally {

@@ -31,7 +31,7 @@ export const replayRetireCommand = (io: Io): Command =>
     .requiredOption("--successor <consumer>", "the consumer that takes over, such as balances@3")
     .option("--allow-missing <n>", "how many messages the successor may be missing", wholeNumber(0, 1e12), 0)
     .action((consumer: string, options: Options) =>
-      withStore(io, { ...options, consumer }, async ({ store }) => {
+      withStore(io, options, async ({ store }) => {
         const { successor, allowMissing, dryRun, json } = options;
         const names = { consumer, successor };
         const found = dryRun

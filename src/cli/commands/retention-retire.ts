@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
+import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { cell } from "../output/table.ts";
 
@@ -28,6 +29,7 @@ export const retentionRetireCommand = (io: Io): Command =>
           const { sources } = await admin.retention();
           const known = sources.some((row) => row.consumer === consumer && row.source === source);
           if (json) io.print(JSON.stringify({ known }));
+          if (!known) io.end(exitCodes.failed);
           return io.say(
             `${cell(source || "any process")} is ${known ? "a" : "not a"} source of ${cell(consumer)}.`,
           );

@@ -59,8 +59,6 @@ export const retentionSetCommand = (io: Io): Command =>
             ? `, because a consumer keeps its ids that long. Your ${showDuration(askedMs)} applies only when no consumer keeps ids longer`
             : "";
         io.say(`Ids of ${describe(scope)} are kept ${forDuration(keptMs)}${reason}.`);
-        if (options.producer !== undefined && (await admin.countOlder(scope, 0)) === 0)
-          io.say("warning: No applied message of this producer is known here. Check its name.");
       });
     });
 

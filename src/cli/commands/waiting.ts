@@ -60,7 +60,7 @@ Examples:
   $ inbox waiting --type customer.updated --give-up --at-most 2 --why rollback
 
 Exit code 1: the message to retry is not scheduled.
-Exit code 3: --give-up has left a running message, or could not search one.`;
+Exit code 3: --give-up has left a message, or --text could not search one.`;
 
 /** `inbox waiting`: what is stored and not processed yet. */
 export const waitingCommand = (io: Io): Command =>
@@ -139,6 +139,7 @@ async function list(io: Io, { admin, store, config }: Opened, options: Options):
   if (rows.length === 0 && gaps.length > 0) io.say("Nothing was found.");
   else printWaiting(io, rows, json);
   for (const line of [...(await pauseLines(store, rows)), ...gaps]) io.say(line);
+  if (gaps.length > 0) io.end(exitCodes.foundSomething);
   if (rows.length === limit) io.say(`There may be more: --after ${rows.at(-1)?.position}`);
 }
 

@@ -19,7 +19,7 @@ interface ChosenSchemas {
 const together = ["relay", "console"];
 const oneOnly = ["run", "certify", "cancel"];
 /** With more schemas, only what went wrong is worth a line. */
-export const fewSchemas = 20;
+const fewSchemas = 20;
 const mostNamed = 20;
 
 /** Whether `--schema` names several schemas: `tenant_*`, or `a,b`. */
@@ -36,7 +36,7 @@ export async function runForEachSchema(args: readonly string[], io: Io, run: Run
   const argsFor = (schema: string): readonly string[] =>
     args.toSpliced(at, args[at]!.includes("=") ? 1 : 2, "--schema", schema);
   if (oneOnly.includes(command)) throw new UsageError(`inbox ${command} works with one schema.`);
-  const { schemas, skipped } = await schemasIn(given, io);
+  const { schemas, skipped } = await schemasIn(given, io, command);
   // An erase without an id counts the matches of all schemas before it erases any. Only an erase by id has a producer.
   if (command === "erase" && !args.some((arg) => /^--producer(=|$)/.test(arg)))
     return await run(argsFor(schemas[0]!), { ...io, manySchemas: schemas });
@@ -63,7 +63,7 @@ async function runForKey(io: Io, runAll: (io: Io) => Promise<ExitCode>): Promise
 }
 
 /** The schemas that a list with patterns names, each once. */
-async function schemasIn(given: string, io: Io): Promise<ChosenSchemas> {
+async function schemasIn(given: string, io: Io, command: string): Promise<ChosenSchemas> {
   const parts = given.split(",").map((part) => part.trim());
   for (const part of parts) quoteSchema(part.replaceAll("*", "_"));
   if (!given.includes("*")) return { schemas: [...new Set(parts)], skipped: [] };
@@ -79,9 +79,13 @@ async function schemasIn(given: string, io: Io): Promise<ChosenSchemas> {
     if (schemas.length === 0 && emptied.length > 0) return { schemas: emptied, skipped: [] };
     // A former tenant's tables may have been dropped on purpose, so this does not change the exit code.
     if (emptied.length > 0) io.say(`Skipping ${listOf(emptied)}. ${lossText(emptied[0]!)}`);
-    if (schemas.length > 0) return { schemas, skipped: emptied };
+    // Before the first tenant, the module's pattern matches nothing, and a deployment still migrates and looks.
+    const mayBeEmpty =
+      io.declared !== undefined || emptied.length > 0 || ["migrate", "status", "doctor"].includes(command);
+    const unknown = mayBeEmpty ? undefined : parts.find((_, at) => found[at]!.length === 0);
+    if (schemas.length > 0 && unknown === undefined) return { schemas, skipped: emptied };
     throw new UsageError(
-      `No schema like ${given} holds an inbox. Create the first ones by name: --schema a,b`,
+      `No schema like ${unknown ?? given} holds an inbox. Create the first ones by name: --schema a,b`,
     );
   } finally {
     await close();

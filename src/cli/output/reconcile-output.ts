@@ -35,7 +35,7 @@ export function createPrinter(io: Io, json: true | undefined, limit: number | un
 
 /** Whether someone should look at the result. Messages that are on their way do not count. */
 export const needsAttention = ({ differences: d }: ReconcileReport): boolean =>
-  d.missing + d.extra + d.conflicting + d.quarantined + d.unaccounted > 0;
+  d.missing + d.extra + d.conflicting + d.quarantined + d.unaccounted + d.unchecked > 0;
 
 const cells = ({ kind, producer, id, sentAt, appliedAt, entry }: Difference) => ({
   "": kind,

@@ -1,3 +1,4 @@
+import type { Confirmed } from "../../operate/replay/confirmed.ts";
 import type { ReplayPlan } from "../../operate/replay/plan-replay.ts";
 import type { ReplayCounts } from "../../operate/replay/replay-counts.ts";
 import { cell, counted, countsOf, factLines, type Value } from "./table.ts";
@@ -84,6 +85,12 @@ export function unsentLines({ effectsDropped, effectsKnown = 0 }: ReplayCounts):
     `${unsent(effectsKnown)}, because ${effectsKnown === 1 ? "its id" : "their ids"} had been requested before.`,
     "To send an effect again, give it a new id in a new correction. If its destination has a history, see: npx --no-install inbox history resend --help",
   ];
+}
+
+/** Says what a run has left because its source has changed since the preview. */
+export function unconfirmedLines({ uncounted, unmet }: Pick<Confirmed, "uncounted" | "unmet">): string[] {
+  const left = countsOf({ "new since the count": uncounted, "counted but not found again": unmet });
+  return left === "" ? [] : [`Left: ${left}. Run the command again.`];
 }
 
 /** One line for people, without the zeros. */

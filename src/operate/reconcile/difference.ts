@@ -13,7 +13,8 @@ import type { SentMessage } from "./sent.ts";
  * - `discarded`: someone decided not to process it.
  * - `unaccounted`: its id is known, but it is not applied and its payload is nowhere. Its entry in quarantine was purged, or someone deleted
  *   rows.
- * - `unchecked`: it was applied, but the two sides fingerprint payloads in different ways.
+ * - `unchecked`: the inbox cannot tell. Either its id may be deleted or was never kept, so do not have it sent again. Or it has an
+ *   `appliedAt`, and the two sides fingerprint payloads in different ways.
  */
 export type DifferenceKind = (typeof differenceKinds)[number];
 

@@ -24,6 +24,10 @@ interface Found {
 interface Sides {
   readonly reading: SentReading;
   readonly span: Span;
+  /** The consumer's name, and its former names. */
+  readonly names: readonly string[];
+  /** Since when the consumer has all ids of a producer. `Infinity` if it may not keep them. */
+  readonly keptSince: (producer: string) => number;
   readonly filter: AppliedFilter;
   readonly isCertain: (time: number) => boolean;
 }
@@ -31,7 +35,7 @@ interface Sides {
 /** Compares the messages of each group of buckets one by one. */
 export async function findDifferences(
   { store, consumer, onDifference }: ReconcileOptions,
-  { reading, span, filter, isCertain }: Sides,
+  { reading, span, names, keptSince, filter, isCertain }: Sides,
   groups: readonly Uint8Array[],
 ): Promise<Found> {
   const differences = Object.fromEntries(differenceKinds.map((kind) => [kind, 0])) as Found["differences"];
@@ -50,13 +54,19 @@ export async function findDifferences(
     let bytes = 0;
     async function lookUp(): Promise<void> {
       const digests = batch.map(([digest]) => digest);
-      const received = await findReceived(store, digests);
+      const received = [...(await findReceived(store, digests))];
+      for (const formerDigestOf of names.slice(1).map(createIdentityDigest)) {
+        const formers = batch.map(([, message]) => formerDigestOf(message));
+        for (const [at, row] of (await findReceived(store, formers)).entries()) received[at] ??= row;
+      }
       for (const [at, [, message]] of batch.entries()) {
         const row = received[at];
         if (row === "ignored") found.ignored += 1;
         const difference = row === "ignored" ? undefined : differenceOf(message, row, span.settledBefore);
         if (difference === undefined || difference.kind === "unchecked") found.applied += 1;
-        if (difference !== undefined) await report(difference);
+        const sentAt = message.time ?? span.since?.getTime() ?? -Infinity;
+        const mayLackId = row === undefined && sentAt < keptSince(message.producer);
+        if (difference) await report(mayLackId ? { ...difference, kind: "unchecked" } : difference);
       }
       batch = [];
       bytes = 0;

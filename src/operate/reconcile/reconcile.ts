@@ -2,8 +2,11 @@ import { randomBytes } from "node:crypto";
 import { invalidOption, type InboxError } from "../../errors.ts";
 import { checkConsumer } from "../../message/check-name.ts";
 import { bucketCount, sameBucket } from "../../store/reconcile/bucket-sums.ts";
-import { sumApplied } from "../../store/reconcile/read-applied.ts";
+import { appliesWithoutIds, sumApplied } from "../../store/reconcile/read-applied.ts";
 import { databaseTime } from "../../store/replay/find-records.ts";
+import { homeOf } from "../../store/many-schemas/home.ts";
+import { lineageOf } from "../../store/replay/find-decisions.ts";
+import { horizonOf, listRetention } from "../../store/retention/list-retention.ts";
 import type { Store } from "../../store/store.ts";
 import {
   aFunction,
@@ -116,7 +119,15 @@ export async function reconcile(options: ReconcileOptions, maxDigests = 1_000_00
     }
     const certain = list.timed ? span : { since: shift(since, marginMs), until: shift(until, -marginMs) };
     const isCertain = (time: number): boolean => isWithin(time, certain) && time < settledBefore;
-    const sides = { reading, span, filter: { ...filter, since, until }, isCertain };
+    const [names = []] = await lineageOf(store, consumer, (await homeOf(store, consumer))?.store);
+    const windows = await Promise.all(names.map((name) => listRetention(store, name)));
+    const keepsIds =
+      store.routes?.[0]?.consumer === consumer
+        ? !store.routes.some(({ keepsNoIds }) => keepsNoIds)
+        : !(await appliesWithoutIds(store, consumer));
+    const keptSince = (producer: string): number =>
+      keepsIds ? Math.max(...windows.map((rows) => horizonOf(rows, producer))) : Infinity;
+    const sides = { reading, span, names, keptSince, filter: { ...filter, since, until }, isCertain };
     const found = await findDifferences(options, sides, groupsOf(differing, list.sums.counts, maxDigests));
     found.applied += appliedAlike;
     const { producers, payloads, sent: count } = list;

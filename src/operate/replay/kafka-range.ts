@@ -47,10 +47,13 @@ export function replayKafka(options: ReplayKafkaOptions): ReplaySource {
   const { groupId, topics } = options;
   if (from !== undefined && from !== "beginning" && typeof from !== "object")
     throw invalidOption(`from must be "beginning", a Date or offsets; got ${showValue(from)}.`);
+  // A run ends where its plan has ended, however much the topics have grown since.
+  let planned: ReadonlyMap<string, Range> | undefined;
   return {
     name: `kafka:${topics.join(",")} from ${nameOfFrom(from)} by ${groupId}`,
     async open({ planning, resumes }) {
-      const ranges = await rangesOf(admin, topics, from ?? "beginning");
+      const ranges = (!planning && planned) || (await rangesOf(admin, topics, from ?? "beginning"));
+      planned = planning ? ranges : undefined;
       const state: State = { ranges, resumes: resumes && !planning, check: () => undefined };
       const source = kafka({
         ...ofSource,

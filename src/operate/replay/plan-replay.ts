@@ -10,10 +10,11 @@ import {
   type LedgerRecord,
 } from "../../store/replay/find-records.ts";
 import type { Home } from "../../store/many-schemas/home.ts";
-import { listRetention, type RetentionRow } from "../../store/retention/list-retention.ts";
+import { horizonOf, listRetention, type RetentionRow } from "../../store/retention/list-retention.ts";
 import type { Store } from "../../store/store.ts";
 import { DigestSet } from "../digest-set.ts";
 import { skipReason, type Chooser, type SkipReason } from "./choose.ts";
+import { isLeftOut, type Confirmed } from "./confirmed.ts";
 import { recall } from "./memory.ts";
 import { watchSchemas } from "./missing-schema.ts";
 import { watchTenants } from "./missing-tenant.ts";
@@ -99,9 +100,9 @@ export interface ReplayPlanOptions {
 
 /**
  * Reads a source and the ledger, and tells what a replay would do. Writes nothing. Rejects with `replay-refused` if the replay would be
- * refused, and with `source-failed` if the source cannot be read.
+ * refused, and with `source-failed` if the source cannot be read. It adds the messages that it counts to `confirmed`.
  */
-export async function planReplay(options: ReplayPlanOptions): Promise<ReplayPlan> {
+export async function planReplay(options: ReplayPlanOptions, confirmed?: Confirmed): Promise<ReplayPlan> {
   const { store, source, home, onWarning, allowDoubts, allowMissingSchema } = options;
   const target = replayTarget(options.policy);
   const { choose, warnings, doubt } = await recall(store, target, { home });
@@ -121,7 +122,11 @@ export async function planReplay(options: ReplayPlanOptions): Promise<ReplayPlan
       const fresh = messages.filter((message) => seen.add(digestOf(eventOf(message))));
       copies += messages.length - fresh.length;
       schemas?.see(fresh);
-      if (fresh.length > 0) await compare(fresh);
+      if (fresh.length > 0) await compare(fresh, confirmed);
+      // The policy may leave out one copy of a message, and take another with the right payload.
+      const rest = messages.filter((one) => confirmed?.has(one) === false && !fresh.includes(one));
+      for (const [at, choice] of (rest.length === 0 ? [] : await choose(rest)).entries())
+        if (!isLeftOut(choice) && !confirmed!.has(rest[at]!)) await compare([rest[at]!], confirmed);
     },
     unreadable: (more) => void (unreadable += more),
     warn: (text) => onWarning?.(text),
@@ -153,7 +158,7 @@ type Counts<T> = {
 
 /** What was found so far. `compare` adds further messages of the source. */
 interface Comparison {
-  readonly compare: (messages: readonly Message[]) => Promise<void>;
+  readonly compare: (messages: readonly Message[], confirmed?: Confirmed) => Promise<void>;
   readonly own: Counts<Pick<ReplayPlan, "wouldRun" | "applied" | "stored" | "conflicting" | "late">>;
   readonly skipped: Record<SkipReason, number>;
   readonly original: Counts<OriginalSide>;
@@ -184,7 +189,7 @@ async function startComparison(store: Store, target: ReplayTarget, choose: Choos
     beyondHorizon: 0,
   };
 
-  async function compare(messages: readonly Message[]): Promise<void> {
+  async function compare(messages: readonly Message[], confirmed?: Confirmed): Promise<void> {
     const choices = await choose(messages);
     const records = await findRecordsOf(store, { consumer }, messages);
     const originals = of === undefined ? [] : await findRecordsOf(store, { consumer: of, before }, messages);
@@ -192,12 +197,14 @@ async function startComparison(store: Store, target: ReplayTarget, choose: Choos
       const choice = choices[at]!;
       if (choice === "elsewhere") continue;
       if (of !== undefined) countOriginal(message, originals[at]);
+      const { wouldRun } = own;
       if (choice === "repaired-and-late" || (choice === "known-or-late" && records[at] === undefined))
         own.late++;
       else if (choice === "take" || choice === "known-or-late") countOwn(message, records[at]);
       else if (choice === "replayed") increase(own.applied, "unknown");
       else if (choice === "repaired") own.conflicting++;
       else skipped[choice]++;
+      if (!isLeftOut(choice)) confirmed?.add(message, own.wouldRun > wouldRun);
     }
   }
 
@@ -228,12 +235,8 @@ async function startComparison(store: Store, target: ReplayTarget, choose: Choos
 }
 
 /** Whether a message says that it was sent before the horizon of its producer. */
-function isBeyond(message: Message, rows: readonly RetentionRow[]): boolean {
-  const { producer } = message;
-  const row = rows.find((one) => one.producer === producer) ?? rows.find((one) => one.producer === undefined);
-  const sent = sentAt(earliestTime(message));
-  return row?.horizon !== undefined && sent !== undefined && sent < row.horizon.getTime();
-}
+const isBeyond = (message: Message, rows: readonly RetentionRow[]): boolean =>
+  (sentAt(earliestTime(message)) ?? Infinity) < horizonOf(rows, message.producer);
 
 function increase(counts: Record<string, number>, version: string): void {
   counts[version] = (Object.hasOwn(counts, version) ? counts[version]! : 0) + 1;

@@ -20,7 +20,8 @@ import { endHistorySources, isNameUsed, noteReplay, startReplay } from "../../st
 import { loadBookmark, saveBookmark } from "../../store/sources/bookmark.ts";
 import type { Store } from "../../store/store.ts";
 import { checkedDecider } from "../decider.ts";
-import { repairedBefore, type Choice } from "./choose.ts";
+import { repairedBefore, type Choice, type Chooser } from "./choose.ts";
+import { isLeftOut, type Confirmed } from "./confirmed.ts";
 import { chosenSource } from "./chosen-source.ts";
 import {
   guardEffects,
@@ -78,8 +79,8 @@ export interface Replay extends AsyncDisposable {
 
 /** What a caller adds to a replay's options. */
 export interface ReplayCaller {
-  /** Whether the caller has just made a plan, which has checked the source. */
-  readonly isPlanned?: boolean | undefined;
+  /** What the caller's plan has counted. That plan has checked the source, and the run takes no other message. */
+  readonly confirmed?: Confirmed | undefined;
   /** The command that finishes this run. The doctor prints it if the run does not reach its end. */
   readonly command?: string | undefined;
 }
@@ -129,7 +130,11 @@ export function replay(options: ReplayOptions, caller: ReplayCaller = {}): Repla
       engineOptionsFor(options, target, { handlerVersion, guard, onKnown, repaired, watch }),
     );
     const recalled = await recall(store, target, { home, idTime: options.inbox.idTime });
-    const { choose, warnings, doubt, originals } = recalled;
+    const { warnings, doubt, originals } = recalled;
+    const choose: Chooser = async (messages) =>
+      (await recalled.choose(messages)).map((choice, at) =>
+        isLeftOut(choice) || caller.confirmed?.admits(messages[at]!) !== false ? choice : "elsewhere",
+      );
     for (const warning of warnings) engine.log.warn(warning);
     for await (const message of repairedBefore(store, target, originals)) onChoice("repaired", message);
     const opened = await source.open({
@@ -159,7 +164,7 @@ export function replay(options: ReplayOptions, caller: ReplayCaller = {}): Repla
   async function main(): Promise<ReplayReport> {
     await refuseUsedName(store, target);
     // A plan refuses before anything is written.
-    if (caller.isPlanned !== true) await planReplay(options);
+    if (caller.confirmed === undefined) await planReplay(options);
     const { kind: policy, consumer, of, effects } = target;
     const what = { policy, consumer, of, source: source.name };
     const how = { effects, handlerVersion, rate: messagesPerSecond, command: caller.command };

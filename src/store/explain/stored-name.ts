@@ -2,7 +2,7 @@ import { hasCode } from "../../errors.ts";
 import { query, type StoreCore } from "../connection.ts";
 import { comparable } from "../safe-text.ts";
 
-/** Scans, except for the keys, types and tenants of the history. Only a value with spaces around it is looked up. */
+/** Scans, except for the keys, types and tenants of the history. Only a value with spaces around it, or an unlisted name, is looked up. */
 const ofMessages = (column: string): string[] =>
   ["waiting", "quarantine", "inbox_history"].map((table) => `inbox.${table} t where t.${column} = $1::text`);
 
@@ -25,6 +25,9 @@ const places = {
   consumer: [...ofQueues("$1::text"), "inbox.retention t where t.consumer = $1::text"],
   destination: ofQueues("'>' || $1::text"),
   route: ["inbox.waiting t where t.source = $1::text"],
+  version: ["inbox_history", "ledger"].map((table) => `inbox.${table} t where t.handler_version = $1::text`),
+  code: ["inbox.any_entry t where t.code = $1::text", "inbox.waiting t where t.last_code = $1::text"],
+  group: ["inbox.quarantine t where t.error_group = $1::text"],
 } as const;
 
 /** What a stored message or effect is found by. */

@@ -115,17 +115,6 @@ select d.queue as consumer, d.decided_by as by, d.reason as why,
 export const listPaused = (store: StoreCore): Promise<readonly PausedConsumer[]> =>
   query<PausedConsumer>(store, listSql);
 
-/** Scans of small tables. */
-const knownSql = `
-select s.consumer from inbox.source s
- union select w.queue from inbox.worker w where not starts_with(w.queue, '>')
- union select d.queue from inbox.decision d where d.kind in ('pause', 'resume')
- order by 1`;
-
-/** The consumers that have used this schema. */
-export const knownConsumers = async (store: StoreCore): Promise<readonly string[]> =>
-  (await query<{ readonly consumer: string }>(store, knownSql)).map(({ consumer }) => consumer);
-
 /** Pauses or resumes a consumer, and records who did. Resolves with false, and records nothing, if that changes nothing. */
 export const recordPause = (
   store: StoreCore,

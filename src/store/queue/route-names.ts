@@ -9,6 +9,8 @@ export interface RouteName {
   readonly route: string;
   /** Set if the route has `decodeJsonValues`. Only a module tells this. */
   readonly decodes?: true;
+  /** Set if the route has another protection than ids. Only a module tells this. */
+  readonly keepsNoIds?: true;
 }
 
 /** The option of `postgres` with the routes of a declared consumer. The command line may be another copy of this package. */

@@ -1,6 +1,6 @@
 import type { Identity } from "../../message/message.ts";
 import { textArray } from "../array.ts";
-import { query, type StoreCore } from "../connection.ts";
+import { onlyValue, query, type StoreCore } from "../connection.ts";
 import { noJitSql } from "../drivers/driver.ts";
 import { inSchema } from "../in-schema.ts";
 import { readCursor } from "../read-cursor.ts";
@@ -113,3 +113,11 @@ function bitsOf(buckets: Uint8Array): Buffer {
   for (let at = 0; at < bucketCount; at++) if (buckets[at] === 1) bits[at >> 3]! |= 1 << (at & 7);
   return bits;
 }
+
+/** By primary keys. */
+const withoutIdsSql = `
+select exists (select from inbox.entity where consumer = $1::text) or exists (select from inbox.log_owner where consumer = $1::text)`;
+
+/** Whether a consumer protects some messages by versions or offsets, which leave no ids. */
+export const appliesWithoutIds = (store: StoreCore, consumer: string): Promise<boolean> =>
+  onlyValue(query(store, withoutIdsSql, [consumer]));

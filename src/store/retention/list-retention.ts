@@ -65,3 +65,9 @@ select k.consumer, nullif(k.producer, '') as producer, k.window_ms::float8 as "w
 /** Everything that is set for consumers, or for one of them. */
 export const listRetention = (store: StoreCore, consumer?: string): Promise<readonly RetentionRow[]> =>
   query<RetentionRow>(store, listSql, [consumer]);
+
+/** The horizon of a producer among the rows of one consumer, in milliseconds since 1970. `-Infinity` if no id has been deleted. */
+export const horizonOf = (rows: readonly RetentionRow[], producer: string): number =>
+  (
+    rows.find((one) => one.producer === producer) ?? rows.find((one) => one.producer === undefined)
+  )?.horizon?.getTime() ?? -Infinity;

@@ -49,6 +49,8 @@ async function begin(world: World, name: string): Promise<Correction> {
   const words = () => [
     ...["replay", "run", moduleFor(world, "correctionFor", name), "--history", "--compensate", name],
     ...["--at-most", "999", "--why", "one cent was missing"],
+    // Other events erase messages, clean up the history, or run a release without one.
+    "--allow-doubts",
     // The rename gives the former consumer a second route.
     ...(world.has("rename-consumer") ? ["--route", world.release.route] : []),
   ];

@@ -1,0 +1,39 @@
+import { noneIfForbidden, query, type StoreCore } from "../connection.ts";
+import type { NameKind } from "./stored-name.ts";
+
+/** A kind of name that a program or the inbox has chosen. */
+export type DeclaredKind = Exclude<NameKind, "key" | "type" | "id" | "tenant">;
+
+const from = (column: string, tables: string): string[] =>
+  tables.split(" ").map((table) => `${column} from inbox.${table}`);
+
+/** Each consumer with ids has a row in `retention`, and each destination with a relay has slots. */
+const queues = [
+  ...from("consumer", "retention source declared_route replay schema_pattern"),
+  ...from("queue", "slot worker decision effect_bundle unsorted_queue cancellation"),
+  ...from("former", "former_name"),
+];
+
+const lists: Partial<Record<DeclaredKind, readonly string[]>> = {
+  consumer: queues,
+  destination: queues,
+  route: [
+    "unnest(array[route, source]) from inbox.declared_route where keeps_effects is null",
+    ...from("source", "route route_tally"),
+    ...from("subject ->> 'route'", "decision"),
+  ],
+  producer: from("producer", "retention producer_slots declared_route tally"),
+};
+
+/** Reads the names of a kind from the tables that do not grow with the ids. A table that the role may not read has none. */
+export async function listedNames(store: StoreCore, kind: DeclaredKind): Promise<readonly string[]> {
+  const rows: { readonly name?: string }[] = [];
+  for (const list of lists[kind] ?? [])
+    rows.push(
+      ...(await query<object>(store, `select * from (select distinct ${list}) t (name)`).catch(
+        noneIfForbidden,
+      )),
+    );
+  const pattern = kind === "destination" ? /(?<=^>).+/s : /^[^>].*/s;
+  return rows.flatMap(({ name = "" }) => pattern.exec(name) ?? []);
+}
