@@ -16,6 +16,7 @@ import { runHere } from "./in-process.ts";
 import type { RunResult } from "./run-inbox.ts";
 import { TestRoute } from "../support/route.ts";
 import { consumerModule } from "./consumer-module.ts";
+import { ownModule } from "./own-module.ts";
 
 const lines = (values: readonly object[]): string =>
   values.map((value) => `${JSON.stringify(value)}\n`).join("");
@@ -158,7 +159,10 @@ test("exported messages keep their tenants and headers", async (t) => {
   const desk = await testDesk(t);
   const headers = { "x-region": "eu" };
   for (const tenant of ["north", "south"]) await quarantine(desk, { tenant, headers });
-  const from = desk.file("entries.ndjson", (await desk.inbox("quarantine", "list", "--bodies")).stdout);
+  const from = desk.file(
+    "entries.ndjson",
+    (await desk.inbox("quarantine", "list", "--bodies", ...ownModule(desk))).stdout,
+  );
   const all = await handled(inboxOf(desk, "all"), ndjson({ from, identity: "cloudevents" }));
   assert.deepEqual(all.map(({ tenant }) => tenant).sort(), ["north", "south"]);
   const own = await handled(inboxOf(desk, "one"), ndjson({ from, identity: "cloudevents", tenant: "south" }));
@@ -198,6 +202,7 @@ test("a repair that breaks JSON is refused, and mistyped retention gets a warnin
       id,
       "--payload",
       desk.file("fixed", payload),
+      ...ownModule(desk),
       ...why,
     );
     assert.match(stderr, /cannot be repaired. Its payload was JSON/);

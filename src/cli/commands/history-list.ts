@@ -24,7 +24,7 @@ interface Options extends HistoryListOptions<AnyOutcome>, StoreOptions {
 const notes = `
 A route keeps its messages if you set its history option, for example to "30d".
 A destination with that option keeps its effects: list them with --destination.
-To see a payload, run: inbox explain ID
+To see a payload, run: inbox explain ID --module consumer.ts
 
 --text is case-insensitive, and also finds escaped or Base64-encoded text. It
 does not search redacted fields. A search stops after five seconds and reports
