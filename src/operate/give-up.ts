@@ -112,7 +112,13 @@ export async function carryOutGiveUp(
   async function tryEach(all: readonly string[]): Promise<readonly string[]> {
     const running: string[] = [];
     for (const position of all) {
-      const answer = await giveUpOn(store, { position, code: search.code, decision, ...counts });
+      const answer = await giveUpOn(store, {
+        position,
+        code: search.code,
+        decision,
+        by: decider.by,
+        ...counts,
+      });
       if (answer === "running") running.push(position);
       else counts[answer]++;
       onProgress?.(counts.quarantined + counts.changed);

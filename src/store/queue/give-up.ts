@@ -1,5 +1,7 @@
 import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
 import type { FingerprintMode } from "../../message/fingerprint.ts";
+import { givenUpMark } from "../../message/error-place.ts";
+import { errorLimit } from "../safe-text.ts";
 import { amendDecisionIn } from "../quarantine/decision.ts";
 import { quarantining } from "../quarantine/quarantine-message.ts";
 import { hasFailed, waitingColumns, type WaitingRow } from "./list-waiting.ts";
@@ -51,6 +53,7 @@ export interface GiveUp {
   /** Only if its last attempt has failed with this code. */
   readonly code: string | undefined;
   readonly decision: string;
+  readonly by: string;
   /** How many messages the decision has quarantined so far. */
   readonly quarantined: number;
 }
@@ -70,8 +73,11 @@ export async function giveUpOn(store: StoreCore, request: GiveUp): Promise<GiveU
     payload: null,
     fingerprint: { digest: row.fingerprint, mode: row.mode },
     code: "attempts-exhausted",
-    error: await store.sealer.openText(row.error ?? ""),
-    attempts: row.attempts,
+    // A text that is too long loses its end, so the error leaves room for the name.
+    error:
+      (await store.sealer.openText(row.error ?? "")).slice(0, errorLimit - 512) + givenUpMark + request.by,
+    // A 429 or a timeout does not count towards the limit, but the handler has run.
+    attempts: row.attempts + row.deferrals,
     pending: { position, payloadBytes: row.payloadBytes },
     blocking: row.holdsKey,
   });
