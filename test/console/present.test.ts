@@ -6,23 +6,11 @@ import { groupHistory } from "../../src/store/quarantine/group-history.ts";
 import { addToTally } from "../../src/store/tally.ts";
 import { entryId, put, testStore, type TestStore } from "../operate/quarantine/support.ts";
 import { failMany } from "./shop.ts";
+import { desk } from "./desk.ts";
 
-function pages({ store }: TestStore, may: "read" | "decide" = "decide") {
-  const answer = inboxConsole({ store, who: () => ({ name: "ann", may }) });
-  const headers = { "sec-fetch-site": "same-origin" };
-  return {
-    get: async (path: string) => (await answer(new Request(`http://localhost${path}`))).text(),
-    post: async (path: string, form: Record<string, string>) =>
-      (
-        await answer(
-          new Request(`http://localhost${path}`, {
-            method: "POST",
-            headers,
-            body: new URLSearchParams(form),
-          }),
-        )
-      ).status,
-  };
+function pages({ store }: TestStore) {
+  const answer = inboxConsole({ store, who: () => ({ name: "ann", may: "decide" }) });
+  return { get: async (path: string) => (await answer(new Request(`http://localhost${path}`))).text() };
 }
 
 const applied = ({ pool }: TestStore, ago: string, messages: number): Promise<unknown> =>
@@ -65,13 +53,16 @@ test("the chart of a cause counts no other, and nothing waits for a conflict", a
 test("those who may decide pause and resume a consumer, with a reason", async (t) => {
   const made = await testStore(t);
   await made.pool.query("insert into source (consumer, source, every_ms) values ('accounting', '', 1000)");
-  const { get, post } = pages(made);
+  const [{ get }, { preview }] = [pages(made), desk(made)];
+  const reader = desk(made, { who: () => ({ name: "bob", may: "read" }) });
   const path = "/pause?consumer=accounting";
-  assert.equal(await pages(made, "read").post(path, { do: "pause", why: "x" }), 403);
-  assert.equal(await post(path, { do: "pause", why: " " }), 400);
-  assert.equal(await post(path, { do: "pause", why: "<rates>" }), 303);
+  const pause = await preview(path);
+  assert.equal((await reader.post(path, { ...pause.fields, do: "pause", why: "x" })).status, 403);
+  assert.equal((await pause({ do: "pause", why: " " })).status, 400);
+  assert.match((await pause({ do: "pause", why: "<rates>" })).text, /You paused accounting/);
   assert.match(await get("/"), /accounting is paused.*ann paused it.*&\S+;rates/);
   assert.match(await get(path), /value="resume"/);
-  await post(path, { do: "resume", why: "mended" });
+  const resume = await preview(path);
+  await resume({ do: "resume", why: "mended" });
   assert.doesNotMatch(await get("/"), /paused/i);
 });

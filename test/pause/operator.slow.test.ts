@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
-import { inboxConsole } from "../../src/console.ts";
 import { defineConsumer, sent } from "../../src/index.ts";
 import { runHere } from "../cli/in-process.ts";
 import { books, quietly, shop } from "../consumer/support.ts";
 import { until } from "../support/wait.ts";
+import { desk } from "../console/desk.ts";
 
 const ann = { by: "ann", why: "wrong amounts" };
 
@@ -81,22 +81,38 @@ test("the commands show each pause, and say what a resume leaves paused", async 
 
 test("the console pauses and resumes a route and a destination", async (t) => {
   const { store, admin } = await running(t);
-  const answer = inboxConsole({ store, who: () => ({ name: "ann", may: "decide" }) });
-  const get = async (path: string) => (await answer(new Request(`http://localhost${path}`))).text();
-  const post = async (path: string, kind: string) => {
-    const [headers, body] = [
-      { "sec-fetch-site": "same-origin" },
-      new URLSearchParams({ do: kind, why: "<wrong>" }),
-    ];
-    return (await answer(new Request(`http://localhost${path}`, { method: "POST", headers, body }))).status;
-  };
+  const pages = desk({ store });
+  const get = async (path: string) => (await pages.get(path)).text;
+  const send = async (path: string, kind: string) =>
+    (await pages.preview(path))({ do: kind, why: "<wrong>" });
   const paths = ["/pause?consumer=shop&route=stripe", "/pause?destination=payouts"];
   assert.match(await get("/consumer?consumer=shop"), /Pause stripe[^]*Pause payouts/);
-  assert.equal(await post("/pause?destination=payout", "pause"), 400);
-  for (const path of paths) assert.equal(await post(path, "pause"), 303);
+  assert.equal(
+    (await pages.post("/pause?destination=payout", { form: crypto.randomUUID(), do: "pause", why: "x" }))
+      .status,
+    400,
+  );
+  for (const path of paths) assert.match((await send(path, "pause")).text, /<h1>You paused the /);
   assert.match(await get("/"), /The destination payouts is paused[^]*Paused: stripe[^]*Paused by hand/);
   assert.match(await get("/consumer?consumer=shop"), /Resume stripe[^]*Resume payouts/);
   assert.match(await get(paths[0]!), /Resume the route stripe of shop[^]*&\S+;wrong/);
-  for (const path of paths) await post(path, "resume");
+  for (const path of paths) await send(path, "resume");
   assert.deepEqual(await admin.pausedParts(), []);
+});
+
+test("the console resumes only the pause that it has shown, and says if a colleague was faster", async (t) => {
+  const { store, admin } = await running(t);
+  const { preview } = desk({ store });
+  const [path, part] = ["/pause?destination=payouts", { destination: "payouts" }];
+  const pause = await preview(path);
+  await admin.pause(part, { by: "bob", why: "wrong\namounts" });
+  assert.match((await pause({ do: "pause", why: "x" })).text, /Someone has already paused/);
+  const resume = await preview(path);
+  await admin.resume(part, { by: "bob", why: "mended" });
+  await admin.pause(part, { by: "eve", why: "fraud" });
+  assert.match((await resume({ do: "resume", why: "mended" })).text, /Nothing was resumed[^]*eve paused it/);
+  assert.deepEqual(
+    (await admin.pausedParts()).map(({ by }) => by),
+    ["eve"],
+  );
 });
