@@ -70,7 +70,7 @@ export async function decidePanel(visit: Visit, subject: Subject, why = ""): Pro
   return panel(
     `Decide on ${all(open.length)}`,
     html`${encoded > 0 && leftOut}${routes.size > 0 && routeList(visit, subject, { routes, retryable })}
-${retryable === 0 ? notRetryable(visit, filter) : formFor(fitting, { ...retry, kind, command })}
+${retryable === 0 ? notRetryable(visit, subject) : formFor(fitting, { ...retry, kind, command })}
 <details><summary>Discard ${open.length === 1 ? "it" : "them"} instead</summary>${discard}</details>`,
   );
 }
@@ -106,7 +106,7 @@ function retryTexts(
   return { label: `Retry ${label}`, about };
 }
 
-function notRetryable(visit: Visit, filter: Query): Html {
+function notRetryable(visit: Visit, { filter, ids }: Subject): Html {
   const { route, code, group } = filter;
   // Only the command can repair a whole group.
   const repair = commandLine(visit, ["quarantine", "repair"], {
@@ -115,6 +115,6 @@ function notRetryable(visit: Visit, filter: Query): Html {
     "id-from": "header:message-id",
     module: visit.routes && "…",
   });
-  return html`<p>They cannot be retried as they are. <a href="${link(visit, "entries", filter)}">Decide one by one</a>, or discard them.</p>
+  return html`<p>They cannot be retried as they are. <a href="${link(visit, "entries", { ...filter, id: ids })}">Decide one by one</a>, or discard them.</p>
 ${code === "no-identity" && group !== undefined && longCommand([...repair, "--dry-run"])}`;
 }

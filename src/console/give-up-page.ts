@@ -81,7 +81,7 @@ export async function decideGiveUp(visit: Visit, form: URLSearchParams): Promise
     heading: `Quarantined ${count(result.quarantined)} of ${counted(confirmed.count, "message")}`,
     notes: [...givenUpLines(result), ...left, ...waitingGaps(result)],
     links: {
-      "Decide about them": link(visit, "problems", { consumer }),
+      "Decide about them": link(visit, "entries", { consumer, code: "attempts-exhausted" }),
       "What still waits": link(visit, "waiting", { consumer }),
     },
   };

@@ -24,14 +24,14 @@ export const filterLabels = {
 
 /** The filter in an address: as it was typed, as a search, and as the options of a command. */
 export function waitingFilterIn({ query }: Visit): { given: Query; search: WaitingSearch; flags: Query } {
-  // A form also sends the fields that were left empty.
-  const given: Query = Object.fromEntries(
-    [...query].filter(([name, value]) => Object.hasOwn(filterLabels, name) && value !== ""),
-  );
+  // A form also sends the fields that were left empty. But tenants share ids, so with an id, an empty tenant means none.
+  const isGiven = ([name, value]: [string, string]): boolean =>
+    Object.hasOwn(filterLabels, name) && (value !== "" || (name === "tenant" && Boolean(query.get("id"))));
+  const given: Query = Object.fromEntries([...query].filter(isGiven));
+  const { id, ...named } = given;
   const [since, until] = [timeOf(given["since"]), timeOf(given["until"])];
-  const flags = { ...given, since: since?.toISOString(), until: until?.toISOString() };
-  const { id: messageId, ...named } = given;
-  return { given, search: { ...named, messageId, since, until }, flags };
+  const flags = { ...named, since: since?.toISOString(), until: until?.toISOString(), "--": id };
+  return { given, search: { ...named, messageId: id, since, until }, flags };
 }
 
 /** The form that filters what waits in one place. */
