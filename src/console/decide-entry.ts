@@ -1,7 +1,6 @@
 import { InboxError } from "../errors.ts";
-import { withHiddenValues, type RepairInput } from "../operate/repair-message.ts";
+import type { RepairInput } from "../operate/repair-message.ts";
 import type { ShownEntry } from "../operate/show-entry.ts";
-import { fateOf } from "../store/quarantine/fate.ts";
 import { entry } from "./entry.ts";
 import { refusal, type Page } from "./page.ts";
 import { editable, sentBack } from "./payload-form.ts";
@@ -9,7 +8,7 @@ import { link, routesFor, type Visit } from "./visit.ts";
 
 /**
  * Does what the form of an entry asks for, and returns the address of the page that shows it. If it is refused, nothing happens, and the page
- * says why and keeps what was typed. A form that is sent again leads to its first result.
+ * says why and keeps what was typed.
  */
 export async function decideEntry(visit: Visit, id: string, form: URLSearchParams): Promise<Page | string> {
   const { admin, me } = visit;
@@ -31,35 +30,14 @@ export async function decideEntry(visit: Visit, id: string, form: URLSearchParam
     }
     if (kind !== "retry" && kind !== "discard")
       return await refuse(400, "The form is incomplete. Load the page again.");
-    if (await isRepeat(visit, id, form, changes)) return link(visit, `entry/${id}`);
     if (kind === "retry" && changed)
       await admin.repair(id, { ...changes, notArrived: form.has("not-arrived") }, decider);
     else await admin.decide(kind === "retry" && shown.code === "late" ? "apply" : kind, id, decider);
   } catch (error) {
     if (!(error instanceof InboxError) || error.retryable) throw error;
-    // The two requests of a double click run at the same time.
-    if (!(await isRepeat(visit, id, form, changes))) return refuse(409, error.message);
+    return refuse(409, error.message);
   }
   return link(visit, `entry/${id}`);
-}
-
-/** Whether this person has made the same decision already. A message that fails again gets a new entry, so this one does not change. */
-async function isRepeat(
-  { admin, store, me }: Visit,
-  id: string,
-  form: URLSearchParams,
-  changes: RepairInput,
-): Promise<boolean> {
-  const [decided, kind] = [await admin.entry(id), form.get("do")];
-  const isRetry = kind === "retry" && Object.keys(changes).length === 0;
-  if (decided?.status === "open") return isRetry && (await fateOf(store, id))?.retriedBy !== undefined;
-  if (decided?.decidedBy !== me.name.trim() || decided.why !== form.get("why")?.trim()) return false;
-  if (decided.status === "discarded") return kind === "discard" || (isRetry && decided.decision === "retry");
-  if (decided.status === "retried") return isRetry;
-  if (kind !== "retry" || isRetry) return false;
-  const { payload } = withHiddenValues(store.hidden, decided, changes);
-  const stored = decided.repairedBody?.payload;
-  return !payload || !stored || Buffer.from(payload).equals(stored);
 }
 
 /** What the form would change. */

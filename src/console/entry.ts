@@ -8,6 +8,7 @@ import { commandLine, longCommand } from "./command-line.ts";
 import { diffTable } from "./diff-table.ts";
 import { dryRunResult } from "./dry-run-result.ts";
 import { decisionPanel, fateLine, repairPart } from "./entry-decision.ts";
+import { formId } from "./form.ts";
 import { exact, html, type Html } from "./html.ts";
 import { messagePath, shownId } from "./message.ts";
 import { bar, empty, facts, is, notice, type Page } from "./page.ts";
@@ -126,7 +127,7 @@ async function decidePart(visit: Visit, shown: ShownEntry, sent: Sent | undefine
   const action = link(visit, `entry/${id}`);
   // Enter presses the first button of a form, so each form begins with the button that its heading names.
   return html`<form class="panel" id="decide" method="post" action="${action}" aria-labelledby="decide-title">
-<h2 id="decide-title">Retry</h2>
+<h2 id="decide-title">Retry</h2>${formId()}
 ${route !== undefined && html`<p>Retry gives this message to the handler of the route <b>${route}</b>.</p>`}
 ${isUnread && html`<p>If you change nothing, Retry reads the delivery again with the format of its source.</p>`}
 ${late && html`<p>It may have been applied before its id was deleted. Find out first.</p>`}
@@ -137,7 +138,7 @@ ${arrival}
 ${waits}
 ${longCommand(needsId ? commandLine(visit, ["quarantine", "repair", id], { id: "…", module: "…", why: "…" }) : commandLine(visit, ["quarantine", "retry", id, late], { why: "…" }))}</form>
 <details${sent?.form.get("do") === "discard" && html` open`}><summary>Discard instead</summary><form class="panel" method="post" action="${action}" aria-label="Discard instead">
-${input(`Why you discard it, recorded with your name (${me.name})`, "why")}
+${formId()}${input(`Why you discard it, recorded with your name (${me.name})`, "why")}
 <div class="row"><button name="do" value="discard">Discard</button></div></form></details>`;
 }
 

@@ -212,21 +212,31 @@ test("swapped lines keep their own hidden values, the key is read again, and old
 test("an entry's form that is sent again decides nothing and leads to the first result, even after another failure", async (t) => {
   const { declare, admin, store } = await place(t);
   const consumer = declare({ name: "accounting", routes: { payments: { handler: () => quarantine("no") } } });
-  const { post } = pagesOf({ consumer });
-  const forms = {
+  const { get, post } = pagesOf({ consumer });
+  const typed = {
     retried: { do: "retry", why: "mended", payload: "{}" },
     repaired: { do: "retry", why: "mended", payload: '{"n":1}' },
     discarded: { do: "discard", why: "a test" },
+    unread: { do: "retry", why: "mended" },
   };
-  for (const [id, form] of Object.entries(forms)) {
-    await consumer.route("payments").process({ producer: "shop", id, json: {} });
-    const path = `/entry/${await entryId(store, id)}`;
+  for (const [id, fields] of Object.entries(typed)) {
+    if (id === "unread") await put(store, "", { named: false, code: "malformed", consumer: "payroll" });
+    else await consumer.route("payments").process({ producer: "shop", id, json: {} });
+    const path = `/entry/${(await admin.listQuarantine())[0]!.id}`;
+    // Enter presses the first button of a form.
+    const forms = [
+      ...(await get(path)).matchAll(/name="form" value="([^"]+)"[^]*?<button[^>]* value="(\w+)"/g),
+    ];
+    assert.deepEqual(
+      forms.map(([, , button]) => button),
+      ["retry", "discard"],
+    );
+    const form = { ...fields, form: forms[Number(id === "discarded")]![1]! };
     assert.deepEqual(await Promise.all([post(path, form), post(path, form)]), [303, 303], id);
     await consumer.runDue(due);
     assert.equal(await post(path, form), 303, id);
-    assert.equal(await post(path, { ...form, do: "retry", payload: '{"n":2}' }), 409, id);
   }
-  assert.deepEqual([(await admin.decisions()).length, await admin.countQuarantine()], [3, 2]);
+  assert.deepEqual([(await admin.decisions()).length, await admin.countQuarantine()], [4, 3]);
 });
 
 test("the repair of a group leaves what has arrived, or was decided about, while its question was open", async (t) => {
