@@ -161,6 +161,7 @@ function entryFacts(visit: Visit, shown: ShownEntry): Html {
     ["Origin", body?.origin],
     ["Topic", body?.topic],
     ["Attempts", String(shown.attempts)],
+    ["Given up by", shown.givenUpBy],
     ["Deliveries", String(shown.deliveries)],
     ["Handler", shown.handlerVersion],
     ["Failed", html`${time(shown.firstFailedAt, now, true)} – ${time(shown.lastFailedAt, now, true)}`],
