@@ -114,7 +114,7 @@ export async function historyFor(
     );
   }
   const filter: HistoryFilter = { since: from, until, outcome: isCorrection ? "applied" : undefined };
-  const period = { from, until, withIgnored: !isCorrection };
+  const period = { from, until, withIgnored: !isCorrection, appliedBy: target.appliedBy };
   const gaps = [...(await findGaps(history, period)), ...(await otherNames(history, filter, parts))];
   if (gaps.length > 0) doubt(gaps);
   const erased = await warnOfErased(history, filter, (text) => warn(`${whose} ${text}`));

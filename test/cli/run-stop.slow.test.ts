@@ -47,7 +47,7 @@ test("SIGINT once finishes what is in hand, and the next run does the rest", asy
   goOn(run);
   const { code, stdout, stderr } = await result;
   const summary = summaryIn(stdout);
-  assert.equal(code, 0, stderr);
+  assert.equal(code, 3, stderr);
   assert.equal(summary.stopped, true);
   assert.ok(summary.applied >= 50 && summary.applied < 1_500, `${summary.applied} applied`);
   assert.equal(await run.total(), summary.applied);

@@ -66,7 +66,7 @@ test("the commands of docs/operations/replay.md correct two hours and fill a vie
   for (const flag of ["--since", "--from"]) {
     assert.match(await inbox(`${rebuild} --dry-run ${flag} 2001-01-01`), /from 2001-01-01/);
     assert.match(
-      await inbox(`${rebuild.replace("--history", "--stored c")} --dry-run ${flag} 2001-01-01`, 2),
+      await inbox(`${rebuild.replace("--history", "--stored accounting")} --dry-run ${flag} 2001-01-01`, 2),
       /--kafka or --history/,
     );
   }
@@ -188,7 +188,8 @@ test("a correction by version takes only what that version has applied, and repo
   await pool.query("delete from inbox.inbox_history where message_id = '1'");
   assert.doesNotMatch(await inbox(`${correct} --applied-by 2`), /not in the/i);
   assert.deepEqual(await bookings(), ["0", "2"]);
-  assert.match(await inbox(`${correct} --applied-by 3`), /Not in the source: 1 message /);
+  assert.match(await inbox(`${correct} --applied-by 3`, 1), /lacks 1 message, such as "1"/);
+  assert.match(await inbox(`${correct} --applied-by 3 --allow-doubts`), /Not in the source: 1 message /);
 });
 
 test("history apply applies what was ignored, as a decision", async (t) => {

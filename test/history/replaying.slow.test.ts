@@ -194,9 +194,10 @@ test("a fresh consumer is not refused beside a route without a history, and a re
   assert.equal((await replayed(next, { source })).warned, "");
   await replica.route("orders").process(order("d"));
   await assert.rejects(replayed(next, { source }), /lacks 1 message, such as "d"/);
+  await assert.rejects(replayed(next, { source, policy: correction }), /lacks 1 message/);
   assert.match(
-    (await replayed(next, { source, policy: correction })).warned,
-    /lacks 1 message.*does not reach/,
+    (await replayed(next, { source, policy: correction, allowDoubts: true })).warned,
+    /lacks 1 message/,
   );
   assert.deepEqual((await replayed(next, { allowDoubts: true })).ids, ["c"]);
 });

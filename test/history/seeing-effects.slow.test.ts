@@ -19,8 +19,8 @@ const commandAt = (url: string) => async (line: string) => {
 test("people read how effects ended, also after their ids are deleted", async (t) => {
   const { ask, relay, admin, store, url, pool } = await sendingShop(t);
   const [inbox, { get }] = [commandAt(url), desk({ store }, { redact })];
-  assert.match(await inbox("history list --destination partner"), /has kept no effects/);
   await ask({ type: "receipt", key: "4711", json }, { id: "late", key: "4711", json });
+  assert.match(await inbox("history list --destination partner"), /has kept no effects/);
   await admin.cancel({ ...partner, producer: "shop", id: "late" }, ann);
   await relay();
   for (const tables of ["inbox.effect_bundle", "inbox.effect, inbox.attempt"]) {
@@ -47,7 +47,7 @@ test("the command and the console resend what they have counted, once", async (t
   await relay();
   const resend = "history resend --destination partner";
   await inbox("migrate --schema other");
-  assert.match(await inbox(`${resend} --schema other`), /^2 .*has no history/);
+  assert.match(await inbox(`${resend} --schema other`), /^2 .*No destination "partner" is known/);
   assert.match(await inbox(`${resend} --dry-run`), /^0 .*charging a card.*--at-most 2/);
   assert.match(await inbox(`${resend} --at-most 1 --why lost`), /^2 .*Nothing was queued/);
   assert.match(

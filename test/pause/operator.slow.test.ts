@@ -29,7 +29,7 @@ test("a name that does not exist is refused with those that do", async (t) => {
   const { inbox, admin, pool } = await running(t);
   assert.match(await inbox(2, "pause --route strpe"), /No route "strpe".*"refunds", "stripe"/);
   assert.match(await inbox(2, "pause --destination payout"), /No destination "payout".*"mail", "payouts"/);
-  assert.match(await inbox(2, "resume stock --route stripe"), /No route "stripe" of "stock"/);
+  assert.match(await inbox(2, "resume stock --route stripe"), /No consumer "stock"/);
   await inbox(2, "pause shop --destination payouts");
   await inbox(2, "pause --route stripe --destination payouts");
   // An empty variable in a script must not pause the whole consumer.

@@ -101,11 +101,11 @@ async function printBodies(
     await io.write(`${event}\n`);
   }
   if (left > 0) io.say(`${counted(left, "entry", "entries")} without an id or a payload left out.`);
+  if (left + others > 0) io.end(exitCodes.foundSomething);
   if (others === 0) return;
   io.say(
     `${counted(others, "entry", "entries")} of other consumers left out. Export those with their own modules.`,
   );
-  io.end(exitCodes.foundSomething);
 }
 
 /** The columns of a table of these entries. */

@@ -104,6 +104,7 @@ export const reconcileCommand = (io: Io): Command =>
     .addOption(schemaOption())
     .action((options: Options) => {
       checkSource(options);
+      const sentUrl = sentUrlOf(io, options.sentDatabase);
       if (options.file === undefined && (options.format ?? options.column) !== undefined)
         io.say("warning: --format and --column are ignored without --file.");
       return withStore(io, { ...options, maxConnections: 3 }, async ({ store, pool }) => {
@@ -111,7 +112,11 @@ export const reconcileCommand = (io: Io): Command =>
         let sentDatabase: Database | undefined;
         let directory: string | undefined;
         try {
-          sentDatabase = await openSent(io, options.sentDatabase);
+          if (sentUrl !== undefined)
+            sentDatabase = await openDatabase(
+              { ...io, env: { ...io.env, DATABASE_URL: sentUrl } },
+              { local: "existing", maxConnections: 1 },
+            );
           if (options.file === "-") directory = await mkdtemp(join(tmpdir(), "inbox-sent-"));
           const spooled = directory && (await spoolStdin(directory));
           const { difference: onDifference, report } = createPrinter(io, options.json, options.limit);
@@ -171,12 +176,11 @@ function sourceOf(options: Options, pool: unknown, spooled: string | undefined):
 }
 
 /** Takes the name of a variable, because everyone on the machine can see the command line. */
-async function openSent(io: Io, name: string | undefined): Promise<Database | undefined> {
+function sentUrlOf(io: Io, name: string | undefined): string | undefined {
   if (name === undefined) return undefined;
   if (name.includes(":"))
     throw new UsageError("--sent-database takes the name of an environment variable, not a URL.");
-  const env = { ...io.env, DATABASE_URL: variable(io, name) };
-  return openDatabase({ ...io, env }, { local: "existing", maxConnections: 1 });
+  return variable(io, name);
 }
 
 /** Copies stdin to a file, because the list is read twice. */

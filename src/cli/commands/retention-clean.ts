@@ -29,8 +29,8 @@ Run it from cron, at an interval shorter than the window. A rotation holds up
 new messages for up to 1.5 seconds. After you add or rename a consumer,
 rotations wait until that consumer is older than its window.
 
-Exit code 3: something is preventing expired ids from being deleted, you have
-stopped the command, or another process is still deleting.`;
+Exit code 3: something is preventing expired ids from being deleted, or you have
+stopped the command.`;
 
 /** `inbox retention clean`: deletes ids and effects that are older than their window. */
 export const retentionCleanCommand = (io: Io): Command =>
@@ -53,7 +53,7 @@ async function clean(io: Io, { store, admin }: Opened, options: Options): Promis
     for (const cleaned of await createCleanup({ store, log }).once({ signal })) {
       if (options.json) io.print(JSON.stringify(cleaned));
       io.say(describe(cleaned));
-      if (cleaned.ended !== "done" && cleaned.ended !== "not due") io.end(exitCodes.foundSomething);
+      if (cleaned.ended === "stopped") io.end(exitCodes.foundSomething);
     }
     const status = await admin.retention();
     for (const line of obstacleLines(status)) io.say(line);

@@ -22,7 +22,11 @@ const places = {
   id: ofIdentities("message_id", "ids"),
   tenant: ofIdentities("tenant", "tenants"),
   producer: ofIdentities("producer", "producers"),
-  consumer: [...ofQueues("$1::text"), "inbox.retention t where t.consumer = $1::text"],
+  consumer: [
+    ...ofQueues("$1::text"),
+    "(select consumer from inbox.ledger limit 100000) t where t.consumer = $1::text",
+    "inbox.retention t where t.consumer = $1::text",
+  ],
   destination: ofQueues("'>' || $1::text"),
   route: ["inbox.waiting t where t.source = $1::text"],
   version: ["inbox_history", "ledger"].map((table) => `inbox.${table} t where t.handler_version = $1::text`),

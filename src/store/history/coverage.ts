@@ -47,6 +47,7 @@ select m.digest::text as digest, m.tenant, m.producer, m.message_id as id, ${ms(
  where m.digest > $2::text::uuid and m.digest <= $6::text::uuid and m.consumer = $1::text and m.handler_version <> ''
    and m.processed_at >= $3::text::timestamptz and m.processed_at < $4::text::timestamptz
    and (m.handler_version <> '${ignoredVersion}' or $5::boolean and (m.fingerprint_mode <> 'b' or length(m.fingerprint) > 0))
+   and ($7::text is null or m.handler_version = any ($7::text::text[]))
  order by m.digest limit 2000`;
 
 /** By the primary keys of both generations. */
@@ -61,6 +62,8 @@ export interface Period {
   readonly from: Date | undefined;
   readonly until: Date;
   readonly withIgnored: boolean;
+  /** Only ids that these handler versions have applied count. */
+  readonly appliedBy?: readonly string[] | undefined;
   /** Only ids up to this digest count. */
   readonly lastDigest?: string | undefined;
 }
@@ -76,6 +79,7 @@ export async function* handledIds(
     period.until.toISOString(),
     period.withIgnored,
     period.lastDigest ?? "f".repeat(32),
+    period.appliedBy && textArray(period.appliedBy),
   ];
   for (let after = "0".repeat(32); ;) {
     const ids = await query<HandledId>(store, idsSql, [consumer, after, ...rest]);

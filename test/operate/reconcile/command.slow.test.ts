@@ -10,7 +10,8 @@ import { testDatabase } from "../../support/postgres.ts";
 import { hoursAgo, ledgerCase } from "./ledger-case.ts";
 
 test("inbox reconcile says whose message is missing", async (t) => {
-  const { url, schema } = await ledgerCase(t);
+  const { url, schema, fill } = await ledgerCase(t);
+  await fill([{ id: "earlier" }]);
   const directory = await mkdtemp(join(tmpdir(), "inbox-list-"));
   onTestEnd(t, () => rm(directory, { recursive: true }));
   const file = join(directory, "sent.txt");

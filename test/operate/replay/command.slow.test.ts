@@ -133,7 +133,7 @@ test("a dry run says what a run does, and the list says who did it", async (t) =
   assert.match(plan.stdout, /original applied +12 by version 1/);
   assert.match(plan.stdout, /original never took +8/);
   const run = await answering(["12"], "run", module, ...fix, ...source, ...why, "--json");
-  assert.equal(run.code, 0, run.stderr);
+  assert.equal(run.code, 3, run.stderr);
   const report = JSON.parse(run.stdout) as { consumer: string; counts: { applied: number } };
   assert.deepEqual([report.consumer, report.counts.applied], ["accounting#fix-1", 12]);
   assert.match(run.stderr, /Done: 12 messages, 12 applied, left out: 8 unknown\./);
@@ -190,9 +190,14 @@ test("a projection is replayed from stored bodies and retires the version before
   await inboxWith({ consumer: "archive" }).accept(all);
   await inboxWith({ consumer: projection("balances", 2) }).processBatch(all, record("v2") as never);
   const retire = ["retire", "balances@2", "--successor", "balances@3"];
+  assert.match((await inboxCommand(...retire, "--dry-run")).stderr, /No consumer "balances@3" is known/);
+  await inboxWith({ consumer: projection("balances", 3) }).processBatch(
+    all.slice(0, 1),
+    record("handler") as never,
+  );
   const early = await inboxCommand(...retire, "--dry-run");
   assert.equal(early.code, 3, early.stderr);
-  assert.match(early.stdout, /missing +15/);
+  assert.match(early.stdout, /missing +14/);
   assert.equal((await inboxCommand(...retire, ...why)).code, 1);
   const run = await inboxCommand(
     ...["run", module, "--projection", "balances@3", "--stored", "archive", "--at-most", "15", ...why],

@@ -1,6 +1,8 @@
 import { defineConsumer } from "../../../src/consumer/define-consumer.ts";
+import { codeOf } from "../../../src/errors.ts";
 import { createMessage } from "../../../src/message/create-message.ts";
 import { withScope } from "../../../src/message/id-scope.ts";
+import { refuseUnknown } from "../../../src/operate/known-names.ts";
 import { transaction } from "../../../src/store/connection.ts";
 import { hasMoreHistory } from "../../../src/store/explain/history-names.ts";
 import { isStoredName } from "../../../src/store/explain/stored-name.ts";
@@ -37,6 +39,12 @@ export const historyOperations: Operations = {
     Promise.all(
       (["key", "type", "id", "tenant", "producer", "consumer", "destination", "route"] as const).map((kind) =>
         isStoredName([store], { kind, name: "none ", inLedger: true }),
+      ),
+    ),
+  "look for a name that nothing has used": ({ store }) =>
+    Promise.all(
+      (["consumer", "destination", "route", "producer", "version", "code", "group"] as const).map((kind) =>
+        refuseUnknown(store, { kind, name: "none" }).catch(codeOf),
       ),
     ),
   "keep an event under its second id": async (place) => {
