@@ -69,7 +69,7 @@ export interface PurgeOptions extends QueueFilter {
 export interface EraseOptions {
   /** Erases a message that is not processed yet, too. It is discarded, and never applied. Default false. */
   readonly discard?: boolean | undefined;
-  /** Effects of the message to which its handler gave ids. The others are found by the message. */
+  /** If the result has `sharedEffects`: all effects of the message to which its handler gave ids. */
   readonly effects?: readonly ErasedEffect[] | undefined;
   /** Counts what would be erased, and erases nothing. Default false. */
   readonly dryRun?: boolean | undefined;
@@ -247,7 +247,7 @@ export interface Admin {
    * has asked for a delay. A blocked key stays blocked until you decide about the entry. Rejects with `count-changed` if more than `atMost` match.
    */
   giveUp(search: WaitingSearch, decider: Decider, options: GiveUpOptions): Promise<GivenUp>;
-  /** The consumers that have the payload of a message or an answer to it, such as an archive. `erase` reaches one consumer a call. */
+  /** The consumers that have the payload, a response, an error or an effect of a message, such as an archive. `erase` reaches one consumer a call. */
   keptBy(identity: Identity): Promise<readonly string[]>;
   /**
    * Erases all messages with a text, a key or a tenant, and says what it has left. Rejects with `count-changed` if more than
@@ -260,12 +260,13 @@ export interface Admin {
    *   either reaches what a correction has kept under that id. So settle the correction's quarantine before you set
    *   `discard`.
    * - An effect whose own content matches is erased, unless its producer is another consumer. An effect with an `id` from
-   *   your handler also goes with its message, unless other messages shared that transaction, or the route keeps no ids.
+   *   your handler also goes with its message, unless other messages shared that transaction, or its id is not kept.
+   *   Then it counts in `sharedEffects`.
    * - An error that quotes the text is erased even if its message does not match, because one error can fail a batch. That
    *   message keeps its payload.
    * - A conflict may be another customer's event, so it is erased only if its own content matches.
-   * - With `idempotent()` or `versions()`, events with the same id, producer and tenant lose their history together. A
-   *   search spares those that are not processed yet, unless they wait in a correction.
+   * - With `idempotent()` or `versions()`, events with the same id, producer and tenant lose their responses and errors
+   *   together. A search spares the payloads of the others, unless they wait in a correction.
    * - A message that was applied without a history is found only by its response, errors, effects or tenant.
    * - Encrypted bytes in Base64 look like a signature. Below 1 KB, they count as searched if they stand inside a longer text
    *   or in a field such as `token`. Outside fields such as `data` or `body`, so do values of up to 64 bytes, and Base64url
