@@ -1,4 +1,5 @@
 import { InboxError } from "../errors.ts";
+import { errorHider } from "../message/hide-in-errors.ts";
 import { createIdentityDigest } from "../message/identity.ts";
 import { alreadyDecided, decide, decideMany, entryMissing } from "../store/quarantine/decide.ts";
 import { listDecisions, noteProgress, type Decider } from "../store/quarantine/decision.ts";
@@ -82,6 +83,9 @@ export function createAdmin(options: AdminOptions): Admin {
       payloadSchema: payloadSchema ?? own?.payloadSchema,
       handler: handler ?? own?.handler,
       byRoute: own?.byRoute,
+    }).catch((error: unknown) => {
+      // A format or a schema has seen the hidden values, and may quote them.
+      throw errorHider([entry.body!], hidden)({ error }).error;
     });
     const needsCheck = entry.destination !== undefined && changes.notArrived !== true;
     if (needsCheck && (await mayHaveArrived(store, entry.id)))

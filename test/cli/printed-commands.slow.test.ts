@@ -46,7 +46,7 @@ for (const tenants of [[], ["a"]])
       assert.equal(code, 0, `${command}\n${stderr}`);
       shown += stdout;
     }
-    assert.match(shown, /"card": ?"\*\*\*"/);
+    assert.match(shown, /"card": ?"\*\*\*:\/card"/);
     assert.deepEqual(
       (await admin.consumers()).filter(({ state }) => state === "paused"),
       [],

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { z } from "zod";
 import { inboxConsole } from "../../src/console.ts";
 import {
   createAdmin,
@@ -207,6 +208,24 @@ test("swapped lines keep their own hidden values, the key is read again, and old
   ]);
   await assert.rejects(admin.repair("2", { payload }, ann), /name no hidden value of this entry/);
   assert.match(JSON.stringify(await admin.show("2")), /\*\*\*2:\/lines\/0\/iban/);
+});
+
+test("the refusal of a repair does not quote a hidden value", async (t) => {
+  const { declare } = await place(t);
+  const validate = z
+    .object({ iban: z.string() })
+    .superRefine(({ iban }, context) => context.addIssue(`no bank for ${iban}`));
+  const consumer = declare({
+    name: "accounting",
+    redact: ["/iban"],
+    routes: { payments: { validate, handler() {} } },
+  });
+  await consumer.route("payments").process({ producer: "shop", id: "p", json: { iban: "DE0212030000" } });
+  const admin = createAdmin({ store: await consumer.store() });
+  await assert.rejects(
+    admin.repair("1", { payload: '{"iban":"***:/iban","n":1}' }, ann),
+    /no bank for \*\*\*$/,
+  );
 });
 
 test("an entry's form that is sent again decides nothing and leads to the first result, even after another failure", async (t) => {

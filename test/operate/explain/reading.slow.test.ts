@@ -14,8 +14,9 @@ import { testOutbox } from "../../support/outbox.ts";
 import { findStored } from "../../../src/operate/find-stored.ts";
 import { createRedaction } from "../../../src/operate/redact.ts";
 import { errorShape } from "../../../src/store/error-shape.ts";
-import { objects } from "../../cli/desk.ts";
+import { objects, testFiles } from "../../cli/desk.ts";
 import { runHere } from "../../cli/in-process.ts";
+import { ownModule } from "../../cli/own-module.ts";
 import { desk } from "../../console/desk.ts";
 import { shop } from "../../consumer/support.ts";
 import { inTransaction } from "../../outbox/support.ts";
@@ -121,7 +122,8 @@ test("an effect leads to its message by the history or by its transaction, and o
   assert.deepEqual(await causes((await reading.find("for north s"))[0]!.id!), ["message s"]);
   assert.deepEqual(await causes("mail-n"), ["transaction n"]);
   assert.equal(await causes("alone"), undefined);
-  assert.deepEqual(objects((await inbox("explain", "alone", "--json")).stdout)[0]!["content"], {
+  const module = ownModule({ file: testFiles(t), schema: "inbox" }, { outbox: { producer: "app" } });
+  assert.deepEqual(objects((await inbox("explain", "alone", "--json", ...module)).stdout)[0]!["content"], {
     headers: { "content-type": "application/json" },
     payload: "7",
   });
