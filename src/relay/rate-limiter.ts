@@ -1,11 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { ration, type Rate, type Ration } from "../store/effects/ration.ts";
-import {
-  advanceLeastFailed,
-  advanceLines,
-  holdBack,
-  unpackBehindLines,
-} from "../store/effects/tenant-lines.ts";
+import { advanceLeastFailed, advanceLines, holdBack } from "../store/effects/tenant-lines.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { Permits } from "../util/permits.ts";
 import { Wake } from "../util/wake.ts";
@@ -167,7 +162,6 @@ export class RateLimiter {
     const turnInMs = await advanceLines(context.store, own, { count, hand });
     this.#tended.at = performance.now();
     this.#turnAt = turnInMs === undefined ? undefined : this.#tended.at + turnInMs;
-    if (turnInMs !== undefined) await unpackBehindLines(context.store, destination);
     const tenants = [...this.#retrying];
     this.#retrying.clear();
     if (turnInMs !== undefined && tenants.length > 0)

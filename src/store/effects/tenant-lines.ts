@@ -50,7 +50,7 @@ with turn as materialized (
 )
 select found.tenant from found group by found.tenant having count(*) = $4::int`;
 
-/** By waiting_held. A statement of its own, because Citus takes no recursion in one that writes. */
+/** By waiting_held and effect_bundle_pkey. A statement of its own, because Citus takes no recursion in one that writes. */
 const tenantsSql = `
 with recursive tenants as (
   (select w.tenant from inbox.waiting w where w.queue = $1::text and w.due_at = w.held_until order by w.tenant limit 1)
@@ -59,7 +59,8 @@ with recursive tenants as (
            where w.queue = $1::text and w.due_at = w.held_until and w.tenant > t.tenant order by w.tenant limit 1)
     from tenants t where t.tenant is not null
 )
-select t.tenant from tenants t where t.tenant is not null`;
+select t.tenant, exists (select from inbox.effect_bundle b where b.queue = $1::text) as "hasBundles"
+  from tenants t where t.tenant is not null`;
 
 /**
  * By waiting_held. Effects of a key in hand, or in a slot of another relay, cannot be taken, so those behind them go first. Each gets its own microsecond, which keeps
@@ -141,8 +142,9 @@ export async function advanceLines(
   { count, hand }: { readonly count: number; readonly hand?: RelayHand },
 ): Promise<number | undefined> {
   const queue = destinationQueue(destination);
-  const lines = await queryByIndex<{ tenant: string }>(store, tenantsSql, [queue]);
+  const lines = await queryByIndex<{ tenant: string; hasBundles: boolean }>(store, tenantsSql, [queue]);
   if (lines.length === 0) return undefined;
+  if (lines[0]!.hasBundles) await unpackBehindLines(store, destination);
   return onlyValue(
     queryByIndex(store, advanceSql, [
       queue,
@@ -177,7 +179,7 @@ export async function advanceLeastFailed(
  * Unpacks the next bundles. Nothing behind a bundle is sent, and a take unpacks only if it finds little else. Lines can fill each take for
  * hours, and other tenants would wait that long. The limit on waiting for a lock is that of a take.
  */
-export async function unpackBehindLines(store: StoreCore, destination: string): Promise<void> {
+async function unpackBehindLines(store: StoreCore, destination: string): Promise<void> {
   await transaction(store, (connection) => {
     void connection.rows("set local lock_timeout = 1000");
     return connection.rows("select inbox.unpack($1::text, 1000)", [destinationQueue(destination)]);
