@@ -39,7 +39,7 @@ export async function once(
   const addressOf = (result: FormResult | string | undefined): string =>
     typeof result === "string"
       ? result
-      : `${link(visit, path)}?${new URLSearchParams([...query, ["result", id]])}`;
+      : `${link(visit, path)}?${new URLSearchParams([...query, ["result", id]]).toString()}`;
   for (const end = performance.now() + repeatWaitsMs; !(await claimForm(store, id)); await sleep(100)) {
     const first = parsed((await findForm(store, id))?.result);
     if (first !== undefined || performance.now() > end) return addressOf(first);
@@ -74,7 +74,7 @@ export async function resultPage(visit: Visit): Promise<Page | string> {
   const preview = new URLSearchParams([...query].filter(([name]) => name !== "result"));
   const all = {
     ...links,
-    "Preview again": `${link(visit, path)}?${preview}`,
+    "Preview again": `${link(visit, path)}?${preview.toString()}`,
     Decisions: link(visit, "decisions"),
   };
   return {

@@ -6,10 +6,10 @@ import { describeSet, provenPart, shownItem } from "../../src/operate/shown-set.
 const setOf = (length: number, itemAt: (n: number) => bigint) =>
   new Set(Array.from({ length }, (_, n) => itemAt(n)));
 
-test("of a small set, exactly the items that were shown and still match are proven", () => {
+test("of a small set, exactly the items that were shown and still match are proven", async () => {
   const item = fc.tuple(fc.integer({ min: -30, max: 30 }), fc.constantFrom(undefined, "a", "b"));
   const items = fc.array(item, { maxLength: 80 }).map((all) => new Set(all.map((one) => shownItem(...one))));
-  fc.assert(
+  await fc.assert(
     fc.property(items, items, (shown, today) => {
       assert.deepEqual(provenPart(today, describeSet(shown)), today.intersection(shown));
     }),
