@@ -30,7 +30,7 @@ export async function cancelWrongMails(world: World): Promise<void> {
   const mails = [mail(), mail(), mail()];
   await requestElsewhere(world, mails);
   world.journal.wrongMails.push(...mails.map(({ id }) => id));
-  const filter = ["--destination", destination, "--text", "owe NaN"];
+  const filter = ["--destination", destination, "--producer", "reminders", "--text", "owe NaN"];
   const inSchema = world.has("many-schemas") ? ["--schema", world.schemas.at(-1)!] : [];
   await world.operator.untilDone("cancel", ...filter, ...inSchema, "--at-most", "6", "--why", "a bug");
 }
