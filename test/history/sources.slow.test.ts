@@ -97,7 +97,10 @@ test("a rollback to the last release and a route without history leaves a gap th
   await assert.rejects(replayed(consumer), /lacks 1 message, such as "b"/);
   await consumer.route("orders").process(order("c"));
   await assert.rejects(replayed(consumer), /lacks 1 message, such as "b"/);
-  assert.match((await replayed(consumer, { policy: correction })).warned, /lacks 1 message/);
+  assert.match(
+    (await replayed(consumer, { policy: correction, allowDoubts: true })).warned,
+    /lacks 1 message/,
+  );
 
   await open({ orders: { ...routes.orders, ignore: () => true } })
     .route("orders")
