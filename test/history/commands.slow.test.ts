@@ -73,7 +73,7 @@ test("the commands of docs/operations/replay.md correct two hours and fill a vie
   assert.match(await inbox(`${rebuild} --since 2001-01-01 --from 2002-01-01`, 2), /cannot be used with/);
   await inbox(rebuild);
   assert.deepEqual(await bookings(), ["1", "2", "3", "4", "5"]);
-  assert.match(await inbox(`${rebuild} --stored archive`, 2), /Say where the messages come from/);
+  assert.match(await inbox(`${rebuild} --stored accounting`, 2), /Say where the messages come from/);
   assert.match(
     await inbox("inbox replay run --dry-run --of a --rebuild-as b --history", 2),
     /Give its module with --module/,

@@ -89,7 +89,9 @@ test("a replay of one source in several schemas runs each message only in its ow
   const { pool, replay } = await tenants(t);
   for (const [at, policy] of [rebuild, ["--compensate", "cent"]].entries()) {
     const { code, stderr } = await replay("tenant_*", policy);
-    assert.deepEqual([code, await sumOf(pool, "a"), await sumOf(pool, "b")], [0, at + 1, 0], stderr);
+    // The correction skips a message that the original has not applied.
+    const expected = [policy === rebuild ? 0 : 3, at + 1, 0];
+    assert.deepEqual([code, await sumOf(pool, "a"), await sumOf(pool, "b")], expected, stderr);
   }
 });
 
