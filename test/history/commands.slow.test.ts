@@ -78,7 +78,10 @@ test("the commands of docs/operations/replay.md correct two hours and fill a vie
     await inbox("inbox replay run --dry-run --of a --rebuild-as b --history", 2),
     /Give its module with --module/,
   );
-  assert.match(await inbox(`${rebuild.replace("--history", "--stored c")} --type x`, 2), /need --history/);
+  assert.match(
+    await inbox(`${rebuild.replace("--history", "--stored accounting")} --type x`, 2),
+    /need --history/,
+  );
 });
 
 const correctionFiles = {
