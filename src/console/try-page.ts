@@ -1,4 +1,5 @@
 import { checkedDecider } from "../operate/decider.ts";
+import { retryNow } from "../store/queue/list-waiting.ts";
 import { tryDestinationNow } from "../store/workers/report.ts";
 import { decisionForm } from "./form.ts";
 import { html } from "./html.ts";
@@ -43,5 +44,8 @@ export async function decideTry(visit: Visit, form: URLSearchParams): Promise<Pa
     return link(visit, "tenant", { tenant, tried: destination });
   }
   const asked = await tryDestinationNow(visit.store, destination, decider);
+  // A running relay makes the failed effects due. A scheduled call only sees that the backoff has ended.
+  if (asked && !visit.queues.some((row) => row.destination === destination && row.workers > 0))
+    await retryNow(visit.store, { destination });
   return asked ? link(visit, "", { tried: destination }) : noRelay(destination);
 }
