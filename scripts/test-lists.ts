@@ -65,6 +65,8 @@ export const eachPush: Readonly<Record<"guards" | "wider", readonly string[]>> =
     "consumer/one-watch.",
     "operate/replay/decisions.",
     "system/failover/logs.",
+    // Each form of the console, in Chromium.
+    "console/forms.",
     // The second Kafka client, and the usual setup of each other broker.
     "system/conformance/kafka-confluent.",
     "system/conformance/nats.",

@@ -17,12 +17,15 @@ export async function openBrowser(t: Scope): Promise<Browser> {
   return browser;
 }
 
-/** A console on a port of this machine. */
+type Answerer = (request: Request) => Promise<Response>;
+
+/** A console on a port of this machine. `around` stands before it, as a proxy would. */
 export async function serveConsole(
   t: Scope,
   options: ConsoleOptions | ConsumerConsoleOptions,
+  around = (pages: Answerer): Answerer => pages,
 ): Promise<string> {
-  const server = createServer(toNodeListener(inboxConsole(options)));
+  const server = createServer(toNodeListener(around(inboxConsole(options))));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   onTestEnd(t, () => {
     server.closeAllConnections();
