@@ -1,10 +1,10 @@
 import { randomUUID } from "node:crypto";
 import pg from "pg";
 import { again, defineConsumer, type EffectInput } from "transactional-inbox";
-import { destination } from "./service.ts";
+import { destination, firstRelease } from "./service.ts";
 import type { World } from "./world.ts";
 
-/** Another program requests effects in the last schema. */
+/** Another program requests effects in the last schema, as the service's producer. */
 export async function requestElsewhere(world: World, effects: readonly EffectInput[]): Promise<void> {
   const schema = world.schemas.at(-1)!;
   const payloadKeys = world.features.map(({ consumer }) => consumer?.payloadKeys).find(Boolean);
@@ -12,7 +12,14 @@ export async function requestElsewhere(world: World, effects: readonly EffectInp
   const pool = new pg.Pool({ connectionString: world.database.url, options }).on("error", () => undefined);
   const unsent = () => again("This program does not send.");
   const destinations = Object.fromEntries(effects.map((effect) => [effect.destination, unsent]));
-  const { outbox } = defineConsumer({ name: "reminders", pool, schema, payloadKeys, destinations });
+  const { outbox } = defineConsumer({
+    name: "reminders",
+    outbox: { producer: firstRelease.name },
+    pool,
+    schema,
+    payloadKeys,
+    destinations,
+  });
   const tx = (await pool.connect()).on("error", () => undefined);
   try {
     await tx.query("begin");
@@ -30,7 +37,7 @@ export async function cancelWrongMails(world: World): Promise<void> {
   const mails = [mail(), mail(), mail()];
   await requestElsewhere(world, mails);
   world.journal.wrongMails.push(...mails.map(({ id }) => id));
-  const filter = ["--destination", destination, "--producer", "reminders", "--text", "owe NaN"];
+  const filter = ["--destination", destination, "--text", "owe NaN"];
   const inSchema = world.has("many-schemas") ? ["--schema", world.schemas.at(-1)!] : [];
   await world.operator.untilDone("cancel", ...filter, ...inSchema, "--at-most", "6", "--why", "a bug");
 }
