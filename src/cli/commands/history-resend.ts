@@ -67,12 +67,7 @@ export const historyResendCommand = (io: Io): Command =>
       duration,
     )
     .option("--at-most <n>", "queue nothing if more effects match", wholeNumber(0, 1e12))
-    // The plan checks both names, against the histories of all schemas.
-    .action((options: Options) =>
-      withStore(io, { ...options, destination: undefined, consumer: undefined }, (opened) =>
-        resend(io, opened, options),
-      ),
-    );
+    .action((options: Options) => withStore(io, options, (opened) => resend(io, opened, options)));
 
 /** The schemas that have the history. If none has it, the plan of the first says so. */
 async function storesWithHistory(

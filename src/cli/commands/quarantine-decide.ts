@@ -143,6 +143,7 @@ async function decideEach({ io, admin, store, kind, options }: Work, ids: readon
       const decision = await admin.decide(kind, id, decider);
       if (options.json) io.print(JSON.stringify({ id, decision, kind, route }));
       const which = `Entry ${printable(id)}${route === undefined ? "" : ` of the route ${printable(route)}`}`;
+      if (expires) io.end(exitCodes.foundSomething);
       if (expires) io.say(`${which}: its lifetime has ended, so it expires unsent. ${renewAdvice}`);
       else io.say(`${which}: ${kind === "discard" ? "discarded" : "will be processed again"}.`);
     } catch (error) {
