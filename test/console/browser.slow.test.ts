@@ -94,7 +94,7 @@ test("the console in a browser", async (t) => {
       await visit(browser, `${url}/`, { javaScriptEnabled }, async (page) => {
         await page.getByRole("link", { name: /^Problems/ }).click();
         await page.getByRole("link", { name: `timeout ${way}` }).click();
-        await page.getByLabel(/^Reason/).fill("the network is back");
+        await page.getByRole("textbox", { name: /^Reason/ }).fill("the network is back");
         await page.getByRole("button", { name: "Retry all 600" }).click();
         const done = page.getByText("ann retried 600 messages.");
         await until(async () => {
@@ -115,7 +115,7 @@ test("the console in a browser", async (t) => {
           await page.getByLabel(`Select entry ${await entryId(store, `${id} ${way}`)}`).check();
         await page.getByRole("button", { name: "Decide on the selected" }).click();
         await page.waitForURL(/selected=/);
-        await page.getByLabel(/^Reason/).fill("these two are fine");
+        await page.getByRole("textbox", { name: /^Reason/ }).fill("these two are fine");
         await page.getByRole("button", { name: "Retry all 2" }).click();
         await page.getByText("ann retried 2 messages.").waitFor();
       });
@@ -139,7 +139,7 @@ test("the console in a browser", async (t) => {
           await page.getByRole("button", { name: "Dry run" }).click();
           await page.getByText("It would be applied").waitFor();
           await page.locator("ins", { hasText: '"amount": 12' }).waitFor();
-          await page.getByLabel(/^Reason/).fill("x12 is 12");
+          await page.getByRole("textbox", { name: /^Reason/ }).fill("x12 is 12");
           await page.getByRole("button", { name: "Retry" }).click();
           await page.getByText("ann repaired it").waitFor();
         },
@@ -156,7 +156,7 @@ test("the console in a browser", async (t) => {
     await visit(browser, `${url}/problems`, {}, async (page) => {
       await page.clock.install();
       await page.reload();
-      await page.getByLabel(/^Reason/).fill("half a");
+      await page.getByRole("textbox", { name: /^Reason/ }).fill("half a");
       const number = page.locator("nav b");
       const before = await number.textContent();
       await put(store, "one more");
@@ -165,7 +165,7 @@ test("the console in a browser", async (t) => {
         () => number.textContent(),
         (text) => text !== before,
       );
-      assert.equal(await page.getByLabel(/^Reason/).inputValue(), "half a");
+      assert.equal(await page.getByRole("textbox", { name: /^Reason/ }).inputValue(), "half a");
     });
   });
 
@@ -188,7 +188,7 @@ test("the console in a browser", async (t) => {
   await t.test("the page of a retried entry tells by itself when the message is applied", async () => {
     await put(store, "watched", { consumer: "watchers" });
     await visit(browser, `${url}/entry/${await entryId(store, "watched")}`, {}, async (page) => {
-      await page.getByLabel(/^Reason/).fill("the account is there");
+      await page.getByRole("textbox", { name: /^Reason/ }).fill("the account is there");
       await page.getByRole("button", { name: "Retry" }).click();
       await page.locator(".fate").getByText("Waiting").waitFor();
       await new TestRoute({ store, consumer: "watchers", formerNames: [""] }).work(() => [], {

@@ -104,7 +104,7 @@ test("giveUp takes only failed messages, and their keys wait for a decision", as
 });
 
 for (const payloadKeys of [undefined, keysOf("k1")])
-  test(`the entry is the one that a worker makes, encrypted: ${payloadKeys !== undefined}`, async (t) => {
+  test(`the entry is the one that a worker makes, and names who gave up, encrypted: ${payloadKeys !== undefined}`, async (t) => {
     const given = await failingShop(t, { payloadKeys });
     const exhausted = await failingShop(t, { payloadKeys, retry: { maxAttempts: 1 } });
     for (const { fail } of [given, exhausted]) await fail("failed");
@@ -120,7 +120,8 @@ for (const payloadKeys of [undefined, keysOf("k1")])
       );
       return { entry, rows };
     }
-    assert.deepEqual(await entryOf(given), await entryOf(exhausted));
+    const { entry, rows } = await entryOf(exhausted);
+    assert.deepEqual(await entryOf(given), { entry: { ...entry, givenUpBy: "ann" }, rows });
   });
 
 test("inbox waiting --give-up needs a number and a reason", async (t) => {
