@@ -403,6 +403,15 @@ test("a judge reads the response as it came, and its verdict is stored without t
   assert.equal(result, '{"order":5678901234567,"key":"***"}');
 });
 
+test("what a judge throws is stored and logged without the secrets", async (t) => {
+  const judge = ({ body }: { body: string }) => assert.fail(new Error(`The partner said: ${body}`));
+  const { all } = await echoed(t, { status: 400, path: withTokens, judge }, ({ url, headers }) =>
+    [url, headers["x-api-key"]].join(" "),
+  );
+  assert.match(all, /The partner said: .*api_key=\*{3}/);
+  assert.doesNotMatch(all, /HUSH/);
+});
+
 test("the error of a broken connection has no secret of the URL", async (t) => {
   const { all } = await echoed(t, { status: 0, path: withTokens }, () => undefined);
   assert.match(all, /Parse Error/);

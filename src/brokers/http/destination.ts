@@ -101,7 +101,7 @@ export interface HttpDestinationOptions extends DeliveryOptions {
    * Interprets a response. If it returns `undefined`, the built-in rules apply. To accept a 404 or 410, return `sent()`.
    *
    * @remarks
-   * Without it, a 2xx counts as sent even if its body is still open at the timeout. Secrets of the request are masked in `body`.
+   * Without it, a 2xx counts as sent even if its body is still open at the timeout. Secrets of the request are masked in what it returns or throws.
    */
   readonly judge?: ((answer: HttpAnswer, effect: Effect) => Answer | undefined) | undefined;
 }
@@ -229,9 +229,14 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
     try {
       const request = await requestOf(effect, target, call);
       const answer = await send(request);
-      const judged = judge?.(answer, effect);
-      const isResult = isAnswer(judged) ? isSent(judged) : answer.status < 300;
-      const echo = { request, body: answer.body, ids: [effect.id, effect.key ?? ""], isResult };
+      const ofError = { request, body: answer.body, ids: [effect.id, effect.key ?? ""], isResult: false };
+      let judged: Answer | undefined;
+      try {
+        judged = judge?.(answer, effect);
+      } catch (error) {
+        throw withoutEcho({ error }, ofError).error;
+      }
+      const echo = { ...ofError, isResult: isAnswer(judged) ? isSent(judged) : answer.status < 300 };
       const verdict = isAnswer(judged)
         ? withoutEcho(judged, echo)
         : (judged ?? (preset?.read ?? readStatus)(withoutEcho(answer, echo), now()));
