@@ -1,4 +1,4 @@
-import type { Log } from "../observe/log.ts";
+import { maxCharacters, type Log } from "../observe/log.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { tablesApart } from "../store/doctor/citus-placement.ts";
 import { isOutage } from "../store/outage.ts";
@@ -44,7 +44,11 @@ export class PlacementWatch {
     try {
       const found = placementProblem(await tablesApart(this.#store));
       this.#problem = found && [found.problem, found.why, found.fix, ...(found.commands ?? [])].join(" ");
-      if (this.#problem !== undefined) this.#log.repeated("error", "placement", this.#problem);
+      if (found === undefined) return;
+      // The log would cut a long statement.
+      const withoutStatement = `${found.problem} ${found.why} inbox doctor prints the statement that mends this.`;
+      const fits = this.#problem!.length <= maxCharacters;
+      this.#log.repeated("error", "placement", fits ? this.#problem! : withoutStatement);
     } catch (error) {
       this.#lookedAt = -Infinity;
       // Others report a database that is away.

@@ -40,7 +40,7 @@ interface Repeated {
 
 const levels = ["debug", "info", "warn", "error"] as const;
 const repeatMs = 60_000;
-const maxCharacters = 2_000;
+export const maxCharacters = 2_000;
 // Of further kinds, only the most frequent are logged, once a minute. So a flood of different texts cannot hide a problem.
 const maxKinds = 100;
 const maxFurtherKinds = 1_000;

@@ -49,5 +49,10 @@ test("a process says at its start what to do about an unsafe placement, and heal
     placement,
     /applies a message twice.* select citus_add_local_table_to_metadata\(.*\.message'.*;$/,
   );
-  assert.equal(logged.filter((line) => line.includes(placement)).length, 1);
+  // With the long name of a test's schema, the statement does not fit into a line of the log.
+  assert.ok(placement.length > 2_000);
+  assert.equal(
+    logged.filter((line) => /message twice.* inbox doctor prints the statement/.test(line)).length,
+    1,
+  );
 });
