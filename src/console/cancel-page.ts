@@ -1,12 +1,15 @@
 import { cancelOrStop, type CancelEnd } from "../operate/cancel-effect.ts";
 import type { EffectName } from "../operate/effect-results.ts";
+import { shownItem, type ShownSet } from "../operate/shown-set.ts";
+import type { WaitingRow } from "../store/queue/list-waiting.ts";
+import { readStored } from "../store/queue/scan-waiting.ts";
 import { cancelPath } from "./cancel-button.ts";
 import { commandLine } from "./command-line.ts";
-import { decisionForm } from "./form.ts";
+import { decisionForm, readConfirmation, type Refused } from "./form.ts";
 import { html } from "./html.ts";
 import { messagePath, shownId } from "./message.ts";
 import type { FormAnswer } from "./once.ts";
-import { facts, type Page } from "./page.ts";
+import { facts, notice, type Page } from "./page.ts";
 import { short, time } from "./show.ts";
 import { link, type Visit } from "./visit.ts";
 
@@ -34,8 +37,15 @@ function nameIn({ query }: Visit): EffectName & { readonly tenant: string } {
   };
 }
 
+/** The effect as it waits now. A replacement makes another item of it. */
+async function itemOf({ store }: Visit, waiting: WaitingRow | undefined): Promise<ShownSet> {
+  for await (const row of readStored(store, waiting === undefined ? [] : [waiting]))
+    return new Set([shownItem(0, row.revision)]);
+  return new Set([shownItem(0)]);
+}
+
 /** The form that cancels an effect. For one that does not wait, the address of its history. */
-export async function cancelPage(visit: Visit): Promise<Page | string> {
+export async function cancelPage(visit: Visit, refused?: Refused): Promise<Page | string> {
   const { admin, now } = visit;
   const name = nameIn(visit);
   const { destination, tenant, producer, id } = name;
@@ -46,6 +56,8 @@ export async function cancelPage(visit: Visit): Promise<Page | string> {
   const form = decisionForm(visit, {
     action: cancelPath(visit, name),
     label: `Cancel this ${resend === undefined ? "effect" : "resend"}`,
+    shown: { items: await itemOf(visit, waiting), count: 1 },
+    why: refused?.why,
     about: facts([
       ["Destination", destination],
       ["Producer", producer],
@@ -66,14 +78,29 @@ export async function cancelPage(visit: Visit): Promise<Page | string> {
     title: `Cancel ${short(shown, 60)}`,
     tab: "waiting",
     body: html`<div class="title"><h1>Cancel ${shown}</h1><p>${resend === undefined ? "This cannot be undone: requesting the same id again does not bring the effect back." : "The effect was sent before, so this only stops its resend."} Later effects with its key go on.</p></div>
-${form}`,
+${refused?.alert}${form}`,
   };
 }
 
 /** Carries the form out, and says whether it came in time. */
 export async function decideCancel(visit: Visit, form: URLSearchParams): Promise<FormAnswer> {
   const name = nameIn(visit);
-  const answer = await cancelOrStop(visit.store, name, { by: visit.me.name, why: form.get("why") ?? "" });
+  const { waiting } = (await visit.admin.explain(name))[0]!;
+  const preview = async (refused: Refused): Promise<Page> => {
+    const page = await cancelPage(visit, refused);
+    return typeof page === "string"
+      ? notice(400, "Nothing was changed", "The effect no longer waits.")
+      : page;
+  };
+  const confirmed = await readConfirmation(visit, form, { asksNumber: false, preview });
+  if ("body" in confirmed) return confirmed;
+  if (waiting !== undefined && confirmed.shownOf(await itemOf(visit, waiting)).size === 0)
+    return {
+      heading: "Nothing was cancelled",
+      notes: ["The effect was replaced or repaired after your preview."],
+      links: {},
+    };
+  const answer = await cancelOrStop(visit.store, name, confirmed.decider);
   const [heading, text] = answers[answer];
   const scheduled = link(visit, "scheduled", { destination: name.destination });
   return {

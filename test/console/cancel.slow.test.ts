@@ -19,13 +19,19 @@ test("only those who may decide can cancel, with a reason, and the answer is sho
   const { text } = await reader.get("/scheduled");
   assert.ok(text.includes(">later<") && !text.includes(">now<") && !text.includes("/cancel?"));
   assert.equal((await reader.post(formOf("later"), { why: "paid" })).status, 403);
-  const { get, post, submit } = desk(place);
-  assert.equal((await post(formOf("later"), { why: " " })).status, 400);
+  const { get, preview, submit } = desk(place);
+  const [later, now] = [await preview(formOf("later")), await preview(formOf("now"))];
+  assert.equal((await later({ why: " " })).status, 400);
+  await place.commit((tx) => place.outbox.replace(tx, effect("later", { delayMs: 2 * dayMs })));
+  assert.match((await later({ why: "paid" })).text, /Nothing was cancelled[^]*replaced or repaired after/);
   assert.deepEqual(await place.waiting(), ["later", "now"]);
   await openDestination(place.store);
   await takeEffects(place.store);
-  assert.match((await submit(formOf("now"), { why: "paid" })).text, /<h1>It may have been sent/);
-  assert.match((await submit(formOf("other"), { why: "paid" })).text, /<h1>There is no such effect/);
+  assert.match((await now({ why: "paid" })).text, /<h1>It may have been sent/);
+  assert.match(
+    (await submit(formOf("other"), { ...now.fields, form: "", why: "paid" })).text,
+    /<h1>There is no such effect/,
+  );
   assert.match((await get(formOf("other"))).location, /\/message\?/);
 });
 

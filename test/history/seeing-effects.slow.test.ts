@@ -4,6 +4,8 @@ import { createAdmin, sent } from "../../src/index.ts";
 import { hideInResponse } from "../../src/message/hide-echo.ts";
 import { refused } from "../../src/relay.ts";
 import { runHere } from "../cli/in-process.ts";
+import { testDesk } from "../cli/desk.ts";
+import { ownModule } from "../cli/own-module.ts";
 import { desk } from "../console/desk.ts";
 import { ann, partner, sendingShop } from "./sending.ts";
 import { echoOf } from "../../src/message/hidden.ts";
@@ -19,6 +21,7 @@ const commandAt = (url: string) => async (line: string) => {
 test("people read how effects ended, also after their ids are deleted", async (t) => {
   const { ask, relay, admin, store, url, pool } = await sendingShop(t);
   const [inbox, { get }] = [commandAt(url), desk({ store }, { redact })];
+  const module = ownModule({ file: (await testDesk(t)).file, schema: "inbox" }, { name: "shop" });
   await ask({ type: "receipt", key: "4711", json }, { id: "late", key: "4711", json });
   assert.match(await inbox("history list --destination partner"), /has kept no effects/);
   await admin.cancel({ ...partner, producer: "shop", id: "late" }, ann);
@@ -26,7 +29,8 @@ test("people read how effects ended, also after their ids are deleted", async (t
   for (const tables of ["inbox.effect_bundle", "inbox.effect, inbox.attempt"]) {
     await pool.query(`truncate ${tables}`);
     assert.match(await inbox("history list --destination partner --text lamp"), /sent.*cancelled by ann/);
-    assert.match(await inbox("explain late"), /^0 .*cancelled: .*cancelled by ann.*green lamp/);
+    assert.match(await inbox("explain late"), /^0 .*cancelled: .*cancelled by ann(?!.*green lamp)/);
+    assert.match(await inbox(`explain late ${module.join(" ")}`), /^0 .*cancelled by ann.*green lamp/);
     assert.match(await inbox("explain --key 4711"), /receipt.*sent effects only if/);
     for (const path of ["/history?destination=partner", "/search?q=lamp"])
       assert.match((await get(path)).text, /receipt for 4711/);

@@ -9,6 +9,7 @@ import { testOutbox as outboxOver } from "../support/outbox.ts";
 import { postgres } from "../../src/store/postgres.ts";
 import { doneCount } from "../../src/store/quarantine/decision.ts";
 import { objects, testDesk } from "../cli/desk.ts";
+import { ownModule } from "../cli/own-module.ts";
 import { bundle, inTransaction, testOutbox } from "../outbox/support.ts";
 import { effect, openDestination, settleEffects, takeEffects, until, verdict } from "../relay/support.ts";
 import { hiding } from "../support/hiding.ts";
@@ -220,11 +221,7 @@ test("the commands share their filters, and refuse those that they would ignore"
   const ids = async (...args: string[]) =>
     objects((await inbox("waiting", "--json", ...args)).stdout).map((row) => row["messageId"]);
   const filter = ["--destination", "there", "--text", "owe NaN"];
-  const module = `import pg from ${JSON.stringify(import.meta.resolve("pg"))};
-    import { defineConsumer } from ${JSON.stringify(`${import.meta.dirname}/../../src/index.ts`)};
-    export default defineConsumer({ name: "orders", pool: (url) => new pg.Pool({ connectionString: url }),
-      schema: "${store.schema}", redact: ["/card"], routes: { orders: { handler() {} } } });`;
-  const config = ["--module", file("shop.mjs", module)];
+  const config = ownModule({ file, schema: store.schema }, { name: "orders", redact: ["/card"] });
   assert.match((await inbox("waiting", ...config)).stdout, /old.*reminder.*You owe NaN","card":"\*\*\*"/);
   assert.deepEqual(await ids("--text", "4111", ...config), []);
   assert.deepEqual(await ids("--until", "2020-01-02"), ["old"]);
@@ -237,7 +234,10 @@ test("the commands share their filters, and refuse those that they would ignore"
   const dry = await inbox(...cancel, "--dry-run", ...config);
   assert.match(dry.stderr, /Destination: there\. Filter: text "owe NaN"\./);
   assert.match((await inbox("cancel", "--destination", "there", "--dry-run")).stderr, /Filter: none/);
-  assert.match(dry.stdout + dry.stderr, /"card":"\*\*\*"[^]*3 waiting effects match. Nothing was cancelled/);
+  assert.match(
+    dry.stdout + dry.stderr,
+    /"card":"\*\*\*"[^]*not be searched: 1[^]*2 waiting effects match. Nothing was cancelled/,
+  );
   for (const more of [
     ["--tenant", "acme"],
     ["--producer", "billing"],

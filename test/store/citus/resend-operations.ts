@@ -5,6 +5,8 @@ import { scrubHistory } from "../../../src/store/history/scrub-history.ts";
 import { encrypts } from "../../../src/store/queue/route-names.ts";
 import { lastStatuses, lastTried } from "../../../src/store/effects/effect-results.ts";
 import { knownEffects } from "../../../src/store/effects/known-effects.ts";
+import { extendLifetimes } from "../../../src/store/queue/lifetimes.ts";
+import { keepsHistory } from "../../../src/store/queue/route-names.ts";
 import { recallPutOff } from "../../../src/store/queue/list-waiting.ts";
 import { sinceFirstTimeout } from "../../../src/store/queue/lone-timeouts.ts";
 import { downRecipients } from "../../../src/store/stuck/down-recipients.ts";
@@ -80,6 +82,8 @@ export const resendOperations: Operations = {
       (await admin.listHistory({ messageId })).rows.length,
     ];
     await admin.cancel({ ...acme, producer: "renewer", id: "cancelled" }, ann);
+    await extendLifetimes(store, ["1"], 1);
+    await keepsHistory(store, ">hooks");
     const { queued } = await admin.resend(acme, ann, { atMost: 3, renewForMs: 60_000 });
     await recallPutOff(store, "hooks", "acme");
     await admin.retryNow(acme, ann);
