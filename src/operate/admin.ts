@@ -46,6 +46,8 @@ import {
 } from "./repair-message.ts";
 import { retryMatching } from "./retry-matching.ts";
 import { searchWaiting } from "./search-waiting.ts";
+import { pointerTree } from "../message/json-pointer.ts";
+import { movedValues } from "./hidden-parts.ts";
 import { showEntry, showRepair } from "./show-entry.ts";
 import { resend } from "./resend.ts";
 import { listHistory, type HistoryListOptions } from "./show-history.ts";
@@ -173,7 +175,10 @@ export function createAdmin(options: AdminOptions): Admin {
     },
     async previewRepair(id, changes) {
       const entry = await openEntry(id);
-      return showRepair(redaction, entry, await checkedRepair(entry, changes));
+      const preview = await showRepair(redaction, entry, await checkedRepair(entry, changes));
+      const edited = Buffer.from(changes.payload ?? "").toString();
+      const moves = movedValues(pointerTree(hidden?.redact ?? [], "redact"), edited);
+      return { ...preview, diff: [preview.diff, ...moves].join("\n") };
     },
     async repairedMessage(id, changes = {}) {
       const entry = await openEntry(id);

@@ -54,6 +54,18 @@ function mapValues(part: Part, change: (value: string, part: Part) => string): s
 /** What an operator sees in place of a hidden value, such as `***:/lines/0/iban`. `version` tells the payloads of one message apart. */
 export const placeholder = (version: string, { pointer }: Part): string => `***${version}:${pointer}`;
 
+/** A sentence for each placeholder of an edited payload that stands in another hidden place than it names. */
+export function movedValues(root: PointerTree, edited: string): readonly string[] {
+  const moves: string[] = [];
+  hide(edited, root, ({ pointer, text }) => {
+    const from = /^\*\*\*\d*:(\/.*)$/s.exec(unquote(text) ?? "")?.[1] ?? pointer;
+    if (from !== pointer)
+      moves.push(`${showValue(pointer, 200)} gets the hidden value of ${showValue(from, 200)}.`);
+    return "";
+  });
+  return moves;
+}
+
 const anyPlaceholder = /\*\*\*\d*:\//;
 
 /** The name of a member. It stays the same if its object is renamed or moved. */

@@ -199,6 +199,8 @@ test("swapped lines keep their own hidden values, the key is read again, and old
   const swapped = (all: typeof lines) =>
     all.toReversed().map((line) => ({ ...line, cents: line.cents * 10 }));
   const payload = JSON.stringify({ ...edited, account: "b", lines: swapped(edited.lines) });
+  const { diff } = await admin.previewRepair("1", { payload });
+  assert.match(diff, /"\/lines\/0\/iban" gets the hidden value of "\/lines\/1\/iban"/);
   await admin.repair("1", { payload, headers: { ...shown.headers, trace: "t" } }, ann);
   await consumer.runDue(due);
   assert.deepEqual(got[1], [
@@ -208,6 +210,20 @@ test("swapped lines keep their own hidden values, the key is read again, and old
   ]);
   await assert.rejects(admin.repair("2", { payload }, ann), /name no hidden value of this entry/);
   assert.match(JSON.stringify(await admin.show("2")), /\*\*\*2:\/lines\/0\/iban/);
+});
+
+test("an encrypted entry can be shown and decided about without its consumer", async (t) => {
+  const { declare, store } = await place(t);
+  const key = { id: "first", key: Buffer.alloc(32, 7) };
+  const consumer = declare({
+    name: "accounting",
+    payloadKeys: { current: () => key, byId: () => key },
+    routes: { payments: { handler: () => quarantine("no") } },
+  });
+  await consumer.route("payments").process({ producer: "shop", id: "p", json: { name: "Ann Lee" } });
+  const page = await pagesOf({ store }).get("/entry/1");
+  assert.match(page, /Retry/);
+  assert.doesNotMatch(page, /Ann Lee/);
 });
 
 test("the refusal of a repair does not quote a hidden value", async (t) => {

@@ -22,7 +22,7 @@ test("the console names the payload key that it lacks", async (t) => {
     .route("orders")
     .process(message("1"));
   for (const store of [postgres(pool), postgres(pool, { payloadKeys: keysOf("new") })]) {
-    const { status, text } = await desk({ store }).get("/entry/1");
+    const { status, text } = await desk({ store }, { redact: [] }).get("/entry/1");
     assert.equal(status, 503);
     assert.match(text, /lacks a payload key[^]*key &\S+;old&/);
   }
