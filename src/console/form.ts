@@ -40,10 +40,10 @@ export interface DecisionForm {
 }
 
 /** The form, or a note for an operator who may only read. */
-export function decisionForm({ me, now }: Visit, form: DecisionForm): Html {
+export function decisionForm({ me }: Visit, form: DecisionForm): Html {
   if (me.may !== "decide") return html`<p class="dim">You can read here, but not decide.</p>`;
   const { action, label, kind, shown, asksNumber = false, about, command, why = "", isInner = false } = form;
-  const description = shown && [shown.count, now.getTime(), describeSet(shown.items)].join(".");
+  const description = shown && `${shown.count}.${describeSet(shown.items)}`;
   return html`<form class="${isInner ? "part" : "panel alone"}" method="post" action="${action}" aria-label="${label}">
 ${formId()}${hiddenFields({ shown: description })}${about}
 <label>Reason, recorded with your name (${me.name}) <input name="why" value="${exact(why)}" required maxlength="4096" autocomplete="off"></label>
@@ -55,9 +55,8 @@ ${command && longCommand(command)}</form>`;
 /** A confirmation of an action on many items. */
 export interface Confirmation {
   readonly decider: Decider;
-  /** The number that the preview has shown, and its time by the database's clock. */
+  /** The number that the preview has shown. */
   readonly count: number;
-  readonly previewedAt: Date;
   /** Returns those of the items that match now which the preview has certainly shown, in the same state. */
   readonly shownOf: (matching: ShownSet) => ShownSet;
 }
@@ -76,8 +75,7 @@ export async function readConfirmation(
     ...(await preview({ alert: refusal("Nothing was changed.", text), status: 400, why })),
     status: 400,
   });
-  const [, number, at, description = ""] =
-    /^(\d{1,9})\.(\d{1,15})\.([\w-]+)$/.exec(form.get("shown") ?? "") ?? [];
+  const [, number, description = ""] = /^(\d{1,9})\.([\w-]+)$/.exec(form.get("shown") ?? "") ?? [];
   if (number === undefined) return refuse("The form is incomplete.");
   if (why === "") return refuse("Write down the reason first.");
   if (asksNumber && form.get("confirm")?.replaceAll(/\D/g, "") !== number)
@@ -90,7 +88,7 @@ export async function readConfirmation(
     }
   }
   const decider = checkedDecider({ by: me.name, why });
-  return { decider, count: Number(number), previewedAt: new Date(Number(at)), shownOf };
+  return { decider, count: Number(number), shownOf };
 }
 
 /** Says what a confirmation has left alone, from how many items were previewed, how many match now, and how many of those were shown. */

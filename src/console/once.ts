@@ -1,7 +1,7 @@
 // Carries each form out once, however often a browser sends it, and shows its first result.
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { claimForm, findForm, settleForm } from "../store/confirmations.ts";
+import { claimForm, resultOf, settleForm } from "../store/confirmations.ts";
 import { html } from "./html.ts";
 import type { Page } from "./page.ts";
 import { short } from "./show.ts";
@@ -41,7 +41,7 @@ export async function once(
       ? result
       : `${link(visit, path)}?${new URLSearchParams([...query, ["result", id]]).toString()}`;
   for (const end = performance.now() + repeatWaitsMs; !(await claimForm(store, id)); await sleep(100)) {
-    const first = parsed((await findForm(store, id))?.result);
+    const first = parsed(await resultOf(store, id));
     if (first !== undefined || performance.now() > end) return addressOf(first);
   }
   const answer = await act().catch(async (error: unknown) => {
@@ -68,13 +68,13 @@ const unfinished: FormResult = {
 export async function resultPage(visit: Visit): Promise<Page | string> {
   const { store, path, query } = visit;
   const id = query.get("result");
-  const result = (isFormId(id) ? parsed((await findForm(store, id))?.result) : undefined) ?? unfinished;
+  const result = (isFormId(id) ? parsed(await resultOf(store, id)) : undefined) ?? unfinished;
   if (typeof result === "string") return result;
   const { heading, notes, doubtful = [], links } = result;
   const preview = new URLSearchParams([...query].filter(([name]) => name !== "result"));
   const all = {
-    ...links,
     "Preview again": `${link(visit, path)}?${preview.toString()}`,
+    ...links,
     Decisions: link(visit, "decisions"),
   };
   return {

@@ -16,7 +16,7 @@ import { historyTable } from "./history-table.ts";
 import { timeFields, timeOf } from "./history.ts";
 import { html, type Html } from "./html.ts";
 import type { FormAnswer } from "./once.ts";
-import { bar, facts, notice, type Page } from "./page.ts";
+import { bar, facts, type Page } from "./page.ts";
 import { hiddenFields } from "./selection.ts";
 import { count, counted } from "./show.ts";
 import { link, type Query, type Visit } from "./visit.ts";
@@ -32,13 +32,22 @@ const labels = {
   key: "Key",
   ...timeFields,
   renew: "New lifetime",
+  counted: "Without what was sent or resent since",
 };
 
 /** The filter in the address. */
 function filterIn({ query }: Visit): ResendFilter {
   const other = [...query.keys()].find((name) => !Object.hasOwn(labels, name));
   if (other !== undefined) throw invalidOption(`A resend cannot filter by ${showValue(other)}.`);
-  const { destination = "", id, since, until, renew: _, ...rest }: Query = Object.fromEntries(query);
+  const {
+    destination = "",
+    id,
+    since,
+    until,
+    renew: _,
+    counted: __,
+    ...rest
+  }: Query = Object.fromEntries(query);
   return {
     ...rest,
     destination,
@@ -48,8 +57,9 @@ function filterIn({ query }: Visit): ResendFilter {
   };
 }
 
-/** The plan leaves out what was sent after the preview. */
-function planIn(visit: Visit, previewedAt: Date): Promise<ResendPlan> {
+/** The form's address has the time of its count. So neither the form nor a preview of the rest sends an effect that was resent since. */
+function planIn(visit: Visit): Promise<ResendPlan> {
+  const previewedAt = timeOf(visit.query.get("counted") ?? undefined) ?? visit.now;
   const renew = visit.query.get("renew");
   const renewForMs = renew === null ? undefined : parseDuration(renew);
   if (renew !== null && renewForMs === undefined)
@@ -63,11 +73,9 @@ const renewForm = (visit: Visit, given: Query): Html =>
 
 /** The preview of a resend, with the form that confirms it. */
 export async function resendPage(visit: Visit, refused?: Refused): Promise<Page> {
-  const { admin, me, now, query } = visit;
-  if (me.may !== "decide")
-    return { ...notice(403, "Resend", "You can read here, but not decide."), tab: "history" };
-  const given: Query = Object.fromEntries(query);
-  const { filter, preview, renewForMs, hasOwnEnd, shown } = await planIn(visit, now);
+  const { admin, query } = visit;
+  const { counted: earlier, ...given }: Query = Object.fromEntries(query);
+  const { filter, preview, renewForMs, hasOwnEnd, shown, countedAt } = await planIn(visit);
   const { matched } = preview;
   const [outcome, verb] =
     renewForMs === undefined ? (["sent", "Resend"] as const) : (["expired", "Send"] as const);
@@ -77,11 +85,15 @@ export async function resendPage(visit: Visit, refused?: Refused): Promise<Page>
   const until = renewForMs === undefined || hasOwnEnd ? filter.until.toISOString() : undefined;
   const flags = { ...given, since: filter.since?.toISOString(), until };
   const form = decisionForm(visit, {
-    action: link(visit, "resend", given),
+    action: link(visit, "resend", { ...given, counted: countedAt.toISOString() }),
     label: `${verb} ${effects}`,
     shown: { items: shown, count: matched },
     asksNumber: true,
-    about: facts(Object.entries(labels).map(([name, label]) => [label, given[name]] as const)),
+    about: facts(
+      Object.entries(labels).map(
+        ([name, label]) => [label, name === "counted" ? earlier : given[name]] as const,
+      ),
+    ),
     command: commandLine(visit, ["history", "resend"], { ...flags, "at-most": String(matched), why: "…" }),
     why: refused?.why,
   });
@@ -107,7 +119,7 @@ export async function decideResend(visit: Visit, form: URLSearchParams): Promise
   const preview = (refused: Refused): Promise<Page> => resendPage(visit, refused);
   const confirmed = await readConfirmation(visit, form, { asksNumber: true, preview });
   if ("body" in confirmed) return confirmed;
-  const plan = await planIn(visit, confirmed.previewedAt);
+  const plan = await planIn(visit);
   const shown = confirmed.shownOf(plan.shown);
   const result = await carryOutResend(visit.store, { ...plan, shown }, confirmed.decider);
   const { destination, tenant } = plan.filter;
@@ -118,6 +130,10 @@ export async function decideResend(visit: Visit, form: URLSearchParams): Promise
     notes: [...(result.queued > 0 ? [next] : []), ...extendedLines(result), ...left, ...leftOutLines(result)],
     links: {
       ...(tenant && { "The tenant": link(visit, "tenant", { tenant }) }),
+      // A renewal cannot send an effect twice, so its next preview takes all that have expired by then.
+      ...(plan.renewForMs !== undefined && {
+        "Preview again": link(visit, "resend", { ...Object.fromEntries(visit.query), counted: undefined }),
+      }),
       "What still waits": link(visit, "waiting", { destination, tenant }),
     },
   };

@@ -81,7 +81,7 @@ export async function planGiveUp(
       if (verdict !== "found" && verdict !== "absent") unsearched[verdict]++;
       if (verdict !== "found") continue;
       if (first.length < 10) first.push(await previewed(reader, row));
-      if (++matched <= atMost) shown.add(shownItem(row.position));
+      if (++matched <= atMost) shown.add(shownItem(row.position, row.revision));
     }
     timedOut = next !== undefined && performance.now() > deadline;
     if (timedOut) break;

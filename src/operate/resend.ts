@@ -1,5 +1,5 @@
 import { invalidOption } from "../errors.ts";
-import { showValue } from "../util/show-value.ts";
+import { showList, showValue } from "../util/show-value.ts";
 import {
   aFunction,
   aText,
@@ -99,7 +99,7 @@ export interface ResendPreview {
    * `erased`: their payload is gone. `expired`: their lifetime has ended since they were sent.
    */
   readonly leftOut: Readonly<Record<Exclude<ResendAnswer, "queued">, number>>;
-  /** How many more are left out because the destination never confirmed them. `expired` includes those that still wait past their lifetime. See `renewForMs`. */
+  /** How many more are left out because the destination never confirmed them. `expired` includes those that still wait past their lifetime, and after a renewal it counts those that have expired since the count. See `renewForMs`. */
   readonly unsent?: Readonly<Unsent> | undefined;
   /** What to know before you confirm, in sentences. */
   readonly warnings: readonly string[];
@@ -152,7 +152,7 @@ const risksOfRenewal = [
 ];
 
 const othersLiveOn = (count: number): string =>
-  `Matching effects that have not expired yet: ${count.toLocaleString("en-US")}. They get the same lifetime, so that none expires behind these.`;
+  `Matching effects that have not expired yet: ${count.toLocaleString("en-US")}. They get the same lifetime if they still wait then, so that none expires behind these.`;
 
 const partSize = 500;
 
@@ -251,6 +251,10 @@ export async function planResend(
     ...(alive.length > 0 ? [othersLiveOn(alive.length)] : []),
     ...histories.flatMap((history) => gapsOf(history, filter)),
   ];
+  if (histories.length > 1)
+    warnings.push(
+      `This covers the histories of ${showList(histories.map((one) => showValue(one.consumer)))}. If you mean only one, filter by that consumer.`,
+    );
   for (const other of all.filter((one) => !histories.includes(one)))
     warnings.push(
       `The consumer ${showValue(other.consumer)} has its own history of this destination, which is left out.`,
@@ -341,7 +345,10 @@ export async function carryOutResend(
   };
   // Otherwise new effects could expire in the tenant's backoff.
   if (renewForMs !== undefined && tenant) await retryAll(store, { destination, tenant }, decider);
-  return { ...preview, ...done, decision };
+  if (extended === undefined) return { ...preview, ...done, decision };
+  const sinceCount = { ...filter, since: filter.until, until: await databaseTime(store) };
+  const [{ queued: expired }] = await survey(store, { ...plan, filter: sinceCount });
+  return { ...preview, ...done, unsent: { ...preview.unsent!, expired }, decision };
 }
 
 /** `Admin.resend`. */

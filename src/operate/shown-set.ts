@@ -16,7 +16,7 @@ const checksum = (text: string): string => hash("sha256", text).slice(0, 12);
 
 const inOrder = (items: ShownSet): readonly bigint[] => [...items].sort((a, b) => (a < b ? -1 : 1));
 
-const [mostBytes, mostText, ranges] = [12_000, 64_000_000, 1_024];
+const [mostBytes, mostText, ranges] = [48_000, 64_000_000, 1_024];
 
 /** Each line has the distance from the last line's item. If it stands for a range of several items, it also has their checksum. */
 function linesOf(items: readonly bigint[], rangeSize: number): string {
@@ -33,7 +33,7 @@ const compress = (text: string): Buffer =>
   brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 5 } });
 
 /**
- * Describes a set of any size in about 20 kB or less. It lists every item if that fits, as it does for thousands of items, and for millions
+ * Describes a set of any size in at most 64 kB. It lists every item if that fits, as it does for many thousands of items, and for millions
  * that were stored one after another. Otherwise it has a checksum for each of 1,024 ranges.
  */
 export function describeSet(set: ShownSet): string {

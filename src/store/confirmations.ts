@@ -1,5 +1,5 @@
 // The console's forms that were sent, so that each is carried out once. Every statement uses the primary key.
-import { query, queryCommitted, type StoreCore } from "./connection.ts";
+import { onlyValue, query, queryCommitted, type StoreCore } from "./connection.ts";
 
 const claimSql = `
 insert into inbox.confirmation (form) values ($1::text::uuid) on conflict (form) do nothing returning true as "isFirst"`;
@@ -15,9 +15,6 @@ export const claimForm = async (store: StoreCore, form: string): Promise<boolean
 export const settleForm = (store: StoreCore, form: string, result: string | undefined): Promise<unknown> =>
   result === undefined ? query(store, releaseSql, [form]) : query(store, finishSql, [form, result]);
 
-/** Finds a claimed form. It has no result while it is being carried out, or if its process ended on the way. */
-export const findForm = async (
-  store: StoreCore,
-  form: string,
-): Promise<{ readonly result: string | undefined } | undefined> =>
-  (await query<{ readonly result: string | undefined }>(store, findSql, [form]))[0];
+/** A claimed form has no result while it is being carried out, or if its process ended on the way. */
+export const resultOf = (store: StoreCore, form: string): Promise<string | undefined> =>
+  onlyValue(query(store, findSql, [form]));

@@ -43,7 +43,7 @@ test("the form cancels no more than it has shown, and a reader can only look", a
   const confirm = await desk(place).preview(path);
   const form = { confirm: "3", why: "a bug" };
   assert.equal((await reader.post(path, { ...confirm.fields, ...form })).status, 403);
-  for (const fault of [{ why: " " }, { confirm: "4" }, { shown: "" }, { shown: "3.0.damaged" }])
+  for (const fault of [{ why: " " }, { confirm: "4" }, { shown: "" }, { shown: "3.damaged" }])
     assert.equal((await confirm({ ...form, ...fault })).status, 400);
   await place.commit((tx) => place.outbox.send(tx, mail(4)));
   await createAdmin({ store }).cancel(

@@ -67,8 +67,9 @@ test("the command and the console resend what they have counted, once", async (t
 
   receiver.answer = () => sent();
   const { get, post, preview } = desk({ store });
-  const path = "/resend?destination=partner";
-  const [confirm, colleagues] = [await preview(path), await preview(path)];
+  const page = "/resend?destination=partner";
+  const [confirm, colleagues] = [await preview(page), await preview(page)];
+  const { path } = confirm;
   const form = { ...confirm.fields, confirm: "1", why: "lost" };
   const reader = desk({ store }, { who: () => ({ name: "bob", may: "read" }) });
   assert.doesNotMatch((await reader.get("/history?destination=partner")).text, /Resend/);
@@ -77,6 +78,9 @@ test("the command and the console resend what they have counted, once", async (t
   assert.match((await confirm(form)).text, /Queued 1 of 1/);
   await relay();
   assert.match((await confirm(form)).text, /Queued 1 of 1/);
+  const again = /href="\/ops\/inbox([^"]*)">Preview again/.exec((await confirm(form)).text)![1]!;
+  assert.match((await get(again.replaceAll("&#38;", "&"))).text, /There is nothing to resend/);
+  assert.match((await reader.get(page)).text, /Resend 1 effect[^]*You can read here/);
   assert.match((await colleagues({ confirm: "1", why: "lost" })).text, /Queued 0 of 1/);
   await relay();
   assert.deepEqual(

@@ -373,7 +373,7 @@ test("a renewal in the console leaves what expires after its preview, and ends t
   isDown = false;
   assert.match(
     (await confirm({ confirm: "1", why: "back" })).text,
-    /Queued 1 of 1[^]*also got the new lifetime: 1\./,
+    /Queued 1 of 1[^]*also got the new lifetime: 1\.[^]*left out: 2\. They expired/,
   );
   const { subject } = (await admin.decisions()).find(({ kind }) => kind === "resend")!;
   assert.deepEqual([subject["queued"], subject["extended"]], [1, 1]);

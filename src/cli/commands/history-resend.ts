@@ -127,7 +127,8 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
   for (const [store, plan] of plans) {
     const result = await carryOutResend(store, plan, { ...decider, onProgress });
     queued += result.queued;
-    if (result.queued < result.matched) io.end(exitCodes.foundSomething);
+    const hasExpiredSince = options.renew !== undefined && result.unsent!.expired > 0;
+    if (result.queued < result.matched || hasExpiredSince) io.end(exitCodes.foundSomething);
     io.status("");
     print(store, result);
     for (const line of leftOutLines(result, howToRenew))

@@ -26,7 +26,7 @@ export interface StoredRow extends WaitingRow, BodyRow {
   readonly digest: string;
   /** If true, `state` is not a `WaitingState`. */
   readonly isQuarantined: boolean;
-  /** Of an effect: it changes with each replacement and repair. `undefined` for one that is as it was requested. */
+  /** It changes with each replacement and repair. `undefined` for an effect that is as it was requested. */
   readonly revision: string | undefined;
 }
 

@@ -17,7 +17,7 @@ import { replayFile } from "../../../src/operate/replay/replay-source.ts";
 import { planReplay, replay, type ForSource } from "../../../src/replay.ts";
 import { compareSuccessor, retire } from "../../../src/operate/replay/retire.ts";
 import { rotate } from "../../../src/operate/retention/rotate.ts";
-import { claimForm, findForm, settleForm } from "../../../src/store/confirmations.ts";
+import { claimForm, resultOf, settleForm } from "../../../src/store/confirmations.ts";
 import { noteStoppedDuplicates } from "../../../src/store/doctor/id-faults.ts";
 import { readKnownProblems, writeKnownProblems } from "../../../src/store/doctor/known-problems.ts";
 import { quarantineProblems } from "../../../src/store/doctor/quarantine-problems.ts";
@@ -104,9 +104,9 @@ export const peopleOperations: Operations = {
     const form = "0f3a5c7e-9b1d-4f4a-8c6e-0a2b4c6d8e0f";
     const claims = [await claimForm(store, form), await claimForm(store, form)];
     await settleForm(store, form, '"/problems"');
-    const found = await findForm(store, form);
+    const found = await resultOf(store, form);
     await settleForm(store, form, undefined);
-    return [claims, found?.result];
+    return [claims, found];
   },
   "find routes": async ({ admin, store }) => {
     const [consumer, route] = ["accounting", "payments"];
