@@ -9,7 +9,7 @@ import { hasPayload } from "../message/same-payload.ts";
 import { showValue } from "../util/show-value.ts";
 import { DigestSet } from "../operate/digest-set.ts";
 import { Confirmed } from "../operate/replay/confirmed.ts";
-import { findGaps } from "../operate/replay/history-gaps.ts";
+import { findGaps, startOf } from "../operate/replay/history-gaps.ts";
 import {
   historyEntries,
   historyMessages,
@@ -141,7 +141,7 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
   }
   // A gap stops nothing here, so it must not cost a reading of the whole ledger.
   const gaps = await findGaps(history, {
-    from: since,
+    from: since ?? (await startOf(history)),
     until: filter.until,
     withIgnored: true,
     sample: 2_000,

@@ -92,7 +92,7 @@ export function isIgnoredBy({ ignore }: OpenRoute, handler: unknown, message: Me
 export async function historyFor(
   given: FromHistory,
   parts: HistoryParts,
-): Promise<ReplaySource & { readonly until: Date; readonly erased: number }> {
+): Promise<ReplaySource & { readonly until: Date }> {
   const { route, store, target, allowDoubts, warn } = parts;
   const range = checkedRange(given);
   if (target.of === undefined)
@@ -117,10 +117,9 @@ export async function historyFor(
   const period = { from, until, withIgnored: !isCorrection, appliedBy: target.appliedBy };
   const gaps = [...(await findGaps(history, period)), ...(await otherNames(history, filter, parts))];
   if (gaps.length > 0) doubt(gaps);
-  const erased = await warnOfErased(history, filter, (text) => warn(`${whose} ${text}`));
+  await warnOfErased(history, filter, (text) => warn(`${whose} ${text}`));
   const unknown = history.home === undefined ? await unknownType(store, { type }) : undefined;
   if (unknown !== undefined) warn(unknown.join(" "));
-  const deleted = await deletedFrom(history, from);
 
   async function* read(after: string | undefined): AsyncGenerator<HistoryPart> {
     for await (const group of historyMessages(history, { ...filter, type }, after)) {
@@ -132,19 +131,15 @@ export async function historyFor(
       };
     }
     // The cleanup may have overtaken the reader.
-    const deletedNow = await deletedFrom(history, from);
-    if (deletedNow !== deleted) doubt([deletedNow!]);
+    const deleted = await deletedFrom(history, period);
+    if (deleted !== undefined && !gaps.includes(deleted)) doubt([deleted]);
   }
   const limits = [
     from && `from ${from.toISOString()}`,
     range.until && `until ${range.until.toISOString()}`,
     type && `of type ${type}`,
   ];
-  return {
-    ...historySource([`history:${target.of}`, ...limits.filter(Boolean)].join(" "), read),
-    until,
-    erased,
-  };
+  return { ...historySource([`history:${target.of}`, ...limits.filter(Boolean)].join(" "), read), until };
 }
 
 const aTime = mustBe("a date from 1970 on", (value) => value instanceof Date && value.getTime() >= 0);
@@ -184,12 +179,12 @@ async function isWanted(
   return true;
 }
 
-/** An erased row has no type, so it counts whatever type is asked for. Resolves with their number. */
+/** An erased row has no type, so it counts whatever type is asked for. */
 async function warnOfErased(
   history: RouteHistory,
   filter: HistoryFilter,
   warn: (text: string) => void,
-): Promise<number> {
+): Promise<void> {
   const ids: string[] = [];
   let count = 0;
   for await (const { row } of historyEntries(history, filter, { erased: "only" }))
@@ -199,7 +194,6 @@ async function warnOfErased(
     warn(
       `has ${count} erased ${count === 1 ? "message" : "messages"}, which the replay leaves out: ${ids.join(", ")}${more}.`,
     );
-  return count;
 }
 
 /** Warns of the history of other routes. Returns a finding for each name that the original itself does not declare any more. */

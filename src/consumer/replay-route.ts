@@ -87,8 +87,6 @@ export interface OpenReplay {
   readonly warn: (text: string) => void;
   /** Where it stops reading, if its source is the history. */
   readonly until: Date | undefined;
-  /** How many messages of that history are erased. */
-  readonly erased: number;
 }
 
 /** Opens the consumer for a replay. Rejects with `invalid-option` or `replay-refused`. */
@@ -116,7 +114,7 @@ export async function openReplay(
   const warn = given.onWarning ?? ((text: string) => log.warn(text));
   const parts = { route, routes: [...routes.values()], store, home, warn };
   const isHistory = typeof make === "object" && make !== null && "history" in make;
-  const source: ReplaySource & { readonly until?: Date; readonly erased?: number } =
+  const source: ReplaySource & { readonly until?: Date } =
     typeof make === "function"
       ? formatted(route, make)
       : isHistory
@@ -150,7 +148,6 @@ export async function openReplay(
     },
     warn,
     until: source.until,
-    erased: source.erased ?? 0,
   };
 }
 

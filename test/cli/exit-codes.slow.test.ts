@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { appendFileSync } from "node:fs";
 import test, { type TestContext } from "node:test";
-import { byType, idempotent } from "../../src/index.ts";
+import { byType, idempotent, sent } from "../../src/index.ts";
 import { decider, order, releases } from "../history/using.ts";
 import { project } from "./project.ts";
 
@@ -19,7 +19,7 @@ async function correcting(t: TestContext, route = "") {
   return { ...place, ...tools, shop, correct };
 }
 
-test("a correction refuses a gap in the history, and ends with 3 for an erased message, unless doubts are allowed", async (t) => {
+test("a correction refuses a gap in the history unless doubts are allowed, and only reports an erased message", async (t) => {
   const { open, inbox, correct, bookings, admin } = await correcting(t);
   await open({ orders: { handler() {} } })
     .route("orders")
@@ -32,8 +32,7 @@ test("a correction refuses a gap in the history, and ends with 3 for an erased m
   const since = `--history --at-most 9 --since ${new Date().toISOString()}`;
   for (const id of ["kept", "erased"]) await route.process(order(id));
   await admin.erase("shop", { tenant: "", producer: "shop", id: "erased" }, decider);
-  assert.match(await inbox(3, `${correct} ${since}`), /1 message was skipped/);
-  await inbox(0, `${correct} ${since} --allow-doubts`);
+  assert.match(await inbox(0, `${correct} ${since} --applied-by 1`), /1 erased message/);
   assert.deepEqual(await bookings(), ["first", "kept"]);
 });
 
@@ -53,7 +52,7 @@ test("a correction runs only what it has counted, and ends with 3 for what it ha
   for (const _ of [1, 2]) await inbox(0, `${line} --at-most 2`);
   await apply("twice");
   appendFileSync(source, lineOf("twice", { other: "payload" }) + lineOf("twice"));
-  assert.match(await inbox(3, `${line} --at-most 1`), /1 message was skipped/);
+  assert.match(await inbox(3, `${line} --at-most 1`), /1 message was not corrected/);
   assert.deepEqual((await bookings()).sort(), ["a", "appended", "applied-meanwhile", "twice"]);
 });
 
@@ -97,6 +96,104 @@ test("history apply runs only what it has counted, and ends with 3 for what it h
   assert.match(await inbox(3, `${apply} --type viewed --at-most 1`), /1 still ignored/);
   assert.deepEqual(await bookings(), ["a", "b", "slow"]);
 });
+
+test("a correction ends with 3 if its file lacks a message of --applied-by, but not for a part that was meant", async (t) => {
+  const { open, inbox, correct, shop, bookings, file, module } = await correcting(t);
+  for (const [id, handlerVersion] of Object.entries({ a: "1", b: "1", c: "2" }))
+    await open({ orders: { handlerVersion, handler() {} } })
+      .route("orders")
+      .process(order(id, { payload: lineOf(id).trim() }));
+  const part = `${correct} --at-most 9 --source ${file("part.ndjson", lineOf("a"))}`;
+  assert.match(
+    await inbox(3, `${part} --applied-by 1`),
+    /Not in the source: 1 .*\n1 message was not corrected/,
+  );
+  await inbox(0, `${part} --applied-by 1 --allow-doubts`);
+  await inbox(0, part);
+  const routes = `routes: { orders: { ${format}, handler() {} }, refunds: { handler() {} } }`;
+  const several = module("several", `defineConsumer({ name: "shop", pool, ${routes} })`);
+  await inbox(0, `${part.replace(shop, several)} --applied-by 1 --route orders`);
+  file("part.ndjson", lineOf("a") + lineOf("b"));
+  await inbox(0, `${part} --applied-by 1`);
+  assert.deepEqual(await bookings(), ["a", "b"]);
+});
+
+test("a correction by version is refused only if the cleanup may have deleted messages of that version", async (t) => {
+  const { open, inbox, correct, bookings, pool } = await correcting(t);
+  const days = { a: 40, b: 35, c: 20, d: 10 };
+  for (const [id, handlerVersion] of Object.entries({ a: "1", b: "2", c: "2", d: "3" }))
+    await open({ orders: { history: "30d", handlerVersion, handler() {} } })
+      .route("orders")
+      .process(order(id));
+  for (const [table, time] of Object.entries({ message: "processed_at", inbox_history: "handled_at" }))
+    await pool.query(
+      `update inbox.${table} set ${time} = ${time} - ($1::json ->> message_id)::int * interval '1 day'`,
+      [days],
+    );
+  const forget = (age: string) =>
+    pool.query("select inbox.forget_history('shop', 'orders', now() - $1::interval, 9)", [age]);
+  const by = (version: number): string => `${correct} --history --at-most 9 --applied-by ${version}`;
+  await forget("38 days");
+  assert.match(await inbox(1, by(1)), /does not reach back/);
+  await inbox(0, `${by(2)} --dry-run`);
+  await forget("30 days");
+  assert.match(await inbox(1, by(2)), /does not reach back/);
+  await pool.query("delete from inbox.message where message_id in ('a', 'b')");
+  await pool.query("update inbox.migration set applied_at = now() - interval '1 year'");
+  await pool.query("update inbox.retention set deleted_to = now() - interval '30 days', horizon = now()");
+  for (const line of [by(2), `${correct} --history --at-most 9`])
+    assert.match(await inbox(1, line), /does not reach back/);
+  await inbox(0, by(3));
+  assert.deepEqual(await bookings(), ["d"]);
+});
+
+test("history apply ends with 0 after a cleanup and an erasure, unless --since asks for what is deleted", async (t) => {
+  const { open, inbox, shop, pool, admin } = await correcting(t);
+  const route = open({ orders: { history: "30d", ignore: () => true, handler() {} } }).route("orders");
+  await route.process(order("old"));
+  await pool.query("select pg_sleep(0.01), inbox.forget_history('shop', 'orders', now(), 9)");
+  await route.processBatch([order("kept"), order("erased", { type: "viewed" })]);
+  await admin.erase("shop", { tenant: "", producer: "shop", id: "erased" }, decider);
+  const apply = `history apply --module ${shop} --type paid --at-most 9 --why x`;
+  assert.match(await inbox(0, apply), /1 applied, 1 erased/);
+  await inbox(0, apply);
+  assert.match(await inbox(3, `${apply} --since 2020-01-01`), /does not reach back/);
+});
+
+test("history resend only reports an erased effect", async (t) => {
+  const { open, inbox } = await correcting(t);
+  const consumer = open(
+    { orders: { handler: ({ id }, { outbox }) => void outbox.send({ destination: "email", json: { id } }) } },
+    { destinations: { email: { history: "30d", deliver: async () => sent() } } },
+  );
+  for (const id of ["kept", "gone"]) await consumer.route("orders").process(order(id));
+  await consumer.runDue({ timeLimitMs: 15_000 });
+  await inbox(0, "erase --text gone --consumer shop --at-most 9 --why x");
+  assert.match(await inbox(0, "history resend --destination email --at-most 1 --why x"), /erased.*Queued 1/s);
+});
+
+for (const tenants of [[], ["a", "b"]])
+  test(`a type is refused unless a history or byType has it, with ${tenants.length} tenants`, async (t) => {
+    const { open, url } = await releases(t, tenants);
+    const { inbox, module } = project(t, url);
+    const [tenant, quiet] = [tenants[1], tenants[0]];
+    const many = { schema: () => `tenant_${tenant}`, schemas: "tenant_*" };
+    await open({ orders: { history: "30d", handler() {} } }, tenant ? many : {})
+      .route("orders")
+      .process(order("a", { tenant }));
+    const schema = tenant ? "schema: ({ tenant }) => `tenant_${tenant}`, schemas: 'tenant_*'," : "";
+    const routes = `routes: { orders: { history: "30d", handler: byType({ refund() {} }, { others() {} }) } }`;
+    const shop = module("shop", `defineConsumer({ name: "shop", pool, ${schema} ${routes} })`);
+    const rest = `--module ${shop} --at-most 9 --why x${quiet ? ` --schema tenant_${quiet}` : ""}`;
+    for (const command of [
+      "history apply",
+      `replay run ${module("fix", books)} --compensate fix --history`,
+    ]) {
+      for (const type of ["payd", "Refund"])
+        assert.match(await inbox(2, `${command} ${rest} --type ${type}`), /no message of the type/);
+      for (const type of ["paid", "refund"]) await inbox(0, `${command} ${rest} --type ${type}`);
+    }
+  });
 
 test("relay --once ends with 3 if an effect has failed, and with 0 if effects only wait for their delay", async (t) => {
   const { open, url, pool } = await releases(t);

@@ -61,7 +61,7 @@ test("the commands of docs/operations/replay.md correct two hours and fill a vie
   );
   assert.match(await inbox(correct), /3 applied/);
   assert.match(await inbox(correct), /0 applied/);
-  assert.match(await inbox(`${correct} --type payed`), /no message of the type "payed"/);
+  assert.match(await inbox(`${correct} --type payed`, 2), /no message of the type "payed"/);
   assert.deepEqual((await pool.query("select balance from account")).rows, [{ balance: 1 }]);
   for (const flag of ["--since", "--from"]) {
     assert.match(await inbox(`${rebuild} --dry-run ${flag} 2001-01-01`), /from 2001-01-01/);
@@ -226,7 +226,7 @@ export default defineConsumer({
     `${command} --at-most 3 --why "disputes have a handler now"`,
   ];
   assert.equal(await inbox(dryRun), "3 ignored messages would run.\n");
-  assert.match(await inbox(dryRun.replace("dispute", "dispuet")), /no message of the type.*"ping"/);
+  assert.match(await inbox(dryRun.replace("dispute", "dispuet"), 2), /no message of the type.*"ping"/);
   assert.match(await inbox(apply.replace("--at-most 3", "--at-most 2"), 2), /more than --at-most 2/);
   await inbox('inbox pause shop --route stripe --why "wait"');
   assert.match(await inbox(apply, 3), /0 applied\.\n.*is paused/);

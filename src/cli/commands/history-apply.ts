@@ -3,11 +3,11 @@ import { findIgnored, type ApplyCounts, type ApplyReport } from "../../consumer/
 import { homeName, isSchemaStores } from "../../store/many-schemas/schema-stores.ts";
 import { confirmAtMost, deciderOf, decisionCommand, neededModule, type DecisionOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
+import { refuseUnknownNames } from "../flags/named.ts";
 import { routeOption, time, wholeNumber } from "../flags/options.ts";
 import type { Io } from "../io.ts";
 import { unconfirmedLines } from "../output/replay-output.ts";
 import { counted, countsOf } from "../output/table.ts";
-import { unknownType } from "../../operate/show-history.ts";
 import { adviser, type Advise } from "../output/with-module.ts";
 
 interface Options extends DecisionOptions {
@@ -33,8 +33,9 @@ Examples:
       --why "refunds have a handler now"
 
 Exit code 3: the route is paused, the history has a gap, or a message failed, is
-waiting, is in quarantine, was erased or came after the count. With --type, also
-if the handler still ignores one.`;
+waiting, is in quarantine or came after the count. With --type, also if the
+handler still ignores one. What the cleanup has deleted is a gap only if --since
+asks for it.`;
 
 /** `inbox history apply`: gives ignored messages to their route's handler. */
 export const historyApplyCommand = (io: Io): Command =>
@@ -62,6 +63,7 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
   }
   const home = many && { store: many.home, others: await many.list() };
   const place = { route: parts.routes.get(name)!, store: await consumer.store(schema), home };
+  await refuseUnknownNames(io, place.store);
   const ignored = await findIgnored(place, { from, until, type });
   const { wouldRun, leftOut, gaps } = ignored;
   if (gaps.length > 0)
@@ -69,12 +71,10 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
       `The history is not complete. ${gaps.join(" ")} Ask the sender again for those that were ignored, or begin later with --since.`,
     );
   if (wouldRun === 0 && countsLine(leftOut) === "")
-    io.say(
-      `No ignored message fits. ${(await unknownType(place.store, { type }))?.join(" ") ?? `See their types: ${advise("history list")} --outcome ignored`}`,
-    );
+    io.say(`No ignored message fits. See their types: ${advise("history list")} --outcome ignored`);
   const fit = `${counted(wouldRun, "ignored message", "ignored messages")} would run`;
-  const isPartial = ({ erased, stillIgnored }: ApplyCounts): boolean =>
-    gaps.length + erased > 0 || (type !== undefined && stillIgnored > 0);
+  const isPartial = ({ stillIgnored }: ApplyCounts): boolean =>
+    gaps.length > 0 || (type !== undefined && stillIgnored > 0);
   if (options.dryRun || wouldRun === 0) {
     if (!options.dryRun && isPartial(leftOut)) io.end(exitCodes.foundSomething);
     if (json) io.print(JSON.stringify({ wouldRun, ...leftOut }));

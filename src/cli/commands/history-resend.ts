@@ -41,7 +41,7 @@ Examples:
   $ inbox history resend --destination partner --key 4711 --at-most 3 --why lost
   $ inbox history resend --destination hooks --tenant acme --renew 3d --dry-run
 
-Exit code 3: it has left out an effect that matches and is not queued already.`;
+Exit code 3: it has left out an effect that is neither erased nor still queued.`;
 
 const howToRenew = "To send them with a new lifetime, use --renew.";
 
@@ -107,7 +107,7 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
     for (const line of leftOutLines(preview, howToRenew)) said.add(named(store, line));
   }
   for (const line of said) io.say(line);
-  if (previews.some(({ leftOut: { erased, expired, reused } }) => erased + expired + reused > 0))
+  if (previews.some(({ leftOut: { expired, reused } }) => expired + reused > 0))
     io.end(exitCodes.foundSomething);
   const count = previews.reduce((sum, { matched }) => sum + matched, 0);
   const fit = `${counted(count, "effect", "effects")} can be ${options.renew === undefined ? "sent again" : "renewed"}`;

@@ -1,9 +1,14 @@
 import type { Command } from "commander";
 import type { ConsumerDefinition } from "../../consumer/definition.ts";
+import { functionsByType } from "../../inbox/handlers/by-type.ts";
 import { toFormat } from "../../message/formats/formats.ts";
 import { refuseUnknown } from "../../operate/known-names.ts";
+import { unknownType } from "../../operate/show-history.ts";
 import type { DeclaredKind } from "../../store/explain/listed-names.ts";
+import { schemasBeside } from "../../store/many-schemas/home.ts";
+import { inTime } from "../../store/many-schemas/in-time.ts";
 import type { Store } from "../../store/store.ts";
+import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 
 /** The options and arguments that name something which must exist. Ids, keys, types and tenants are data, and may match nothing. */
@@ -34,7 +39,21 @@ export async function refuseUnknownNames(
       const name = typeof value === "string" ? value : value.destination;
       if (!stated?.[kind]?.includes(name)) await refuseUnknown(store, { kind, name }, where);
     }
+  const { type, history } = running.opts<{ type?: string; history?: true }>();
+  const routes = Object.values(declared?.definition.routes ?? {});
+  if (type !== undefined && (history || running.name() === "apply"))
+    if (!routes.some(({ handler }) => functionsByType(handler).has(type)))
+      await refuseUnknownType(store, type, manySchemas);
   if (manySchemas) searched.add(manySchemas);
+}
+
+/** Throws a usage error unless the history of some schema has the type. A locked schema must not hold up the others. */
+async function refuseUnknownType(store: Store, type: string, schemas: readonly string[] = []): Promise<void> {
+  const unknown = await unknownType(store, { type });
+  if (unknown === undefined) return;
+  for (const schema of new Set([...schemas, ...(await schemasBeside(store))]))
+    if (!(await unknownType(inTime({ ...store, schema }), { type }).catch(() => unknown))) return;
+  throw new UsageError(unknown.join(" "));
 }
 
 type Values = Record<string, string | readonly (string | { readonly destination: string })[] | undefined>;

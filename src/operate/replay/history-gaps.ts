@@ -12,7 +12,7 @@ import {
   type Period,
   type ReportedRoute,
 } from "../../store/history/coverage.ts";
-import type { RouteHistory } from "./history-messages.ts";
+import { historyEntries, type RouteHistory } from "./history-messages.ts";
 
 const iso = (ms: number): string => new Date(ms).toISOString();
 
@@ -20,17 +20,42 @@ const iso = (ms: number): string => new Date(ms).toISOString();
 const latest = (times: readonly (number | undefined)[]): number | undefined =>
   times.filter((time) => time !== undefined).toSorted((a, b) => b - a)[0];
 
-/** Says what the cleanup has deleted from a period of the history, if anything. */
-export async function deletedFrom(
-  { store, names, sources }: RouteHistory,
-  from: Date | undefined,
-): Promise<string | undefined> {
+/** The time before which the cleanup has deleted the history. `undefined` if it has deleted nothing. */
+export async function startOf({ store, names, sources }: RouteHistory): Promise<Date | undefined> {
   const reports = (await Promise.all(names.map((name) => reportedRoutes(store, name)))).flat();
   const deletedTo = latest(
     reports.filter(({ source }) => sources.includes(source)).map((one) => one.deletedTo),
   );
-  if (deletedTo === undefined || deletedTo < (from?.getTime() ?? 0)) return undefined;
-  return `It does not reach back far enough: the cleanup has deleted what was handled before ${iso(deletedTo + 1)}.`;
+  return deletedTo === undefined ? undefined : new Date(deletedTo + 1);
+}
+
+/** Says what the cleanup has deleted from a period of the history, if anything. */
+export async function deletedFrom(history: RouteHistory, period: Period): Promise<string | undefined> {
+  const start = await startOf(history);
+  if (!start || (period.from && period.from >= start) || (await beganAfter(start, history, period)))
+    return undefined;
+  return `It does not reach back far enough: the cleanup has deleted what was handled before ${start.toISOString()}.`;
+}
+
+/** For how long two versions may run side by side while only one of them gets messages. */
+const rolloutMs = 3_600_000;
+
+/** Whether the versions of `appliedBy` have applied nothing before the history's start. */
+async function beganAfter(start: Date, history: RouteHistory, period: Period): Promise<boolean> {
+  const { store, names, keepsIds } = history;
+  if (period.appliedBy === undefined) return false;
+  let hasAllIds = keepsIds;
+  for (const name of names) {
+    if (!(await handledIds(store, name, { ...period, until: start }).next()).done) return false;
+    hasAllIds &&= (await reportedRoutes(store, name))[0]?.forgottenTo === undefined;
+  }
+  if (hasAllIds) return true;
+  // The ids of that time are deleted too, so the history must begin with other versions.
+  for await (const { row } of historyEntries(history, { outcome: "applied" }, { erased: true })) {
+    if (period.appliedBy.includes(row.handlerVersion)) return false;
+    if (row.handledAt.getTime() > start.getTime() + rolloutMs) return true;
+  }
+  return false;
 }
 
 interface Search extends Period {
@@ -50,7 +75,7 @@ export async function findGaps(history: RouteHistory, search: Search): Promise<r
     ...search,
     lastDigest: sample === undefined ? undefined : await endOfSample(history.store, sample),
   };
-  const gaps = [await deletedFrom(history, period.from)];
+  const gaps = [await deletedFrom(history, period)];
   for (const name of history.names) gaps.push(...(await gapsUnder(name, history, period)));
   return gaps.filter((gap) => gap !== undefined);
 }

@@ -46,11 +46,12 @@ async function begin(world: World, name: string): Promise<Correction> {
   const ids = (await world.database.bookings())
     .filter(({ by, id }) => by === "live" && !id.startsWith("old"))
     .map(({ id }) => id);
+  const since = new Date(Date.now() - 60 * 86_400_000).toISOString();
   const words = () => [
     ...["replay", "run", moduleFor(world, "correctionFor", name), "--history", "--compensate", name],
     ...["--at-most", "999", "--why", "one cent was missing"],
-    // Other events erase messages, clean up the history, or run a release without one.
-    "--allow-doubts",
+    // The cleanup deletes the letters of 70 days ago.
+    ...(world.has("cleanup") ? ["--since", since] : []),
     // The rename gives the former consumer a second route.
     ...(world.has("rename-consumer") ? ["--route", world.release.route] : []),
   ];

@@ -125,7 +125,7 @@ export class Operator {
   /** Runs the unfinished commands again. Resolves with those that are still unfinished. */
   async finishCommands(): Promise<readonly string[]> {
     for (const words of this.#unfinished.splice(0))
-      if (!isDone(await this.run(...words()))) this.later(words);
+      if ((await this.run(...words())).code !== 0) this.later(words);
     return this.#unfinished.map((words) => `inbox ${words().slice(0, 2).join(" ")} does not end with 0`);
   }
 
@@ -195,7 +195,3 @@ export class Operator {
     await sleep(500);
   }
 }
-
-/** A gap in the history, or an erased message, makes every `history apply` end with 3. */
-const isDone = ({ code, output }: Ended): boolean =>
-  code === 0 || (code === 3 && /\b0 ignored messages would run/.test(output));
