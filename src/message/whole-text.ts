@@ -37,10 +37,14 @@ const continuations: readonly (readonly [text: string, before?: string | undefin
   [String.raw`\d$`, undefined, String.raw`[.\-]\d`],
   [String.raw`^\d+ \d`, String.raw`\d[ +]`],
   [String.raw`\d \d+$`, undefined, String.raw`[ +]\d`],
+  // Short ids and numbers, which occur in others by chance: AB-C-17, cus_17-b, a group of a UUID, and 4711,50.
+  [String.raw`^(?=.*\d)${letter}[^@\s]{0,14}$`, String.raw`${letter}\\?-`],
+  [String.raw`^(?=.*\d)[^@\s]{0,14}${letter}$`, undefined, String.raw`\\?-${letter}`],
+  [String.raw`^\d{1,9}$`, String.raw`\d,`, String.raw`,\d`],
   // Addresses: jo.ann@, jo+ann@, o'ann@ and _ann@, also with an escaped sign. Then example.com.au and example.co-op.org.
   [
     String.raw`^${letter}\S*@`,
-    String.raw`${letter}${marks}[\\?']?(?:[._+&'’]|-+)(?!${edifactElement}|${prefixedString})|_(?!\S{1,300}_)`,
+    String.raw`${letter}${marks}[\\?']?(?:[._+&'’]|-+)(?!${edifactElement}|${prefixedString})|_(?![^\s@]{1,64}@[\p{L}\d.\-]{1,255}_)`,
   ],
   [
     String.raw`@\S*${letter}$`,
