@@ -69,7 +69,7 @@ export interface PurgeOptions extends QueueFilter {
 export interface EraseOptions {
   /** Erases a message that is not processed yet, too. It is discarded, and never applied. Default false. */
   readonly discard?: boolean | undefined;
-  /** If the result has `sharedEffects`: all effects of the message to which its handler gave ids. */
+  /** Those of the result's `doubtfulEffects` that are the message's. An empty list says that none is. An unknown effect, or another message's, is `invalid-option`. */
   readonly effects?: readonly ErasedEffect[] | undefined;
   /** Counts what would be erased, and erases nothing. Default false. */
   readonly dryRun?: boolean | undefined;
@@ -261,7 +261,7 @@ export interface Admin {
    *   `discard`.
    * - An effect whose own content matches is erased, unless its producer is another consumer. An effect with an `id` from
    *   your handler also goes with its message, unless other messages shared that transaction, or its id is not kept.
-   *   Then it counts in `sharedEffects`.
+   *   Then both are in `left`, until you set `effects`.
    * - An error that quotes the text is erased even if its message does not match, because one error can fail a batch. That
    *   message keeps its payload.
    * - A conflict may be another customer's event, so it is erased only if its own content matches.

@@ -230,7 +230,7 @@ export function createAdmin(options: AdminOptions): Admin {
         effects: mustBe("a list", Array.isArray),
         dryRun: aFlag,
       });
-      const { discard = false, effects = [], dryRun = false } = options;
+      const { discard = false, effects, dryRun = false } = options;
       const identity = await declaredIdentity(store, consumer, given);
       return erase(
         store,

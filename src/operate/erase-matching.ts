@@ -1,7 +1,7 @@
 import { invalidOption } from "../errors.ts";
 import { descentOf } from "../message/descent.ts";
 import { literalPattern } from "../message/text-search.ts";
-import { aFlag, checkOptions, type Rule } from "../util/options/option-rules.ts";
+import { aFlag, checkOptions, mustBe, type Rule } from "../util/options/option-rules.ts";
 import { inHandOfCaller } from "../store/built-work.ts";
 import { transaction, type StoreCore } from "../store/connection.ts";
 import { historySources } from "../store/history/find-history.ts";
@@ -10,7 +10,14 @@ import { homeOf, isHomeOf } from "../store/many-schemas/home.ts";
 import { homeName } from "../store/many-schemas/schema-stores.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
 import { lineageOf } from "../store/replay/find-decisions.ts";
-import { isDoubtful, mayEraseHistory, storedEffects, type Erased } from "../store/retention/erase.ts";
+import {
+  linkedEffects,
+  mayEraseHistory,
+  namedEffects,
+  refuseOtherEffects,
+  type Erased,
+  type ErasedEffect,
+} from "../store/retention/erase.ts";
 import * as stored from "../store/retention/erase-found.ts";
 import {
   digestsOf,
@@ -22,7 +29,7 @@ import {
 import { unnamedEntries } from "../store/retention/kept-by.ts";
 import { atMostIn, limitFields, tooMany } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
-import { effectsOf, requestedWith } from "../store/retention/requested-with.ts";
+import { requestedWith } from "../store/retention/requested-with.ts";
 import { decodes } from "../store/decoded-values.ts";
 
 export interface EraseMatchingOptions {
@@ -30,6 +37,8 @@ export interface EraseMatchingOptions {
   readonly atMost?: number | undefined;
   /** Erases messages that are not processed yet, too. They are discarded, and never applied. Default false. */
   readonly discard?: boolean | undefined;
+  /** Those of the `doubtful` effects in `left` that belong to the matching messages. An empty list says that none does. */
+  readonly effects?: readonly ErasedEffect[] | undefined;
   /** Says what would be erased and left, and erases nothing. Default false. */
   readonly dryRun?: boolean | undefined;
 }
@@ -44,8 +53,6 @@ export interface EraseUnsearched {
   readonly notText: number;
   /** How many deliveries in quarantine have no id, so that their key and tenant are unknown. A search for a text alone reads them. */
   readonly withoutId: number;
-  /** How many effects may belong to a match or to another message, as when both shared a transaction. Missing if none. */
-  readonly sharedEffects?: number;
   /** How many messages have the key or id only encoded as JSON. They are erased only with the store of a consumer that has `decodeJsonValues`. Missing if none. */
   readonly encoded?: number;
   /** The schemas whose history the database role may not read and update. */
@@ -115,7 +122,7 @@ export async function planErase(
   const atHome = stores.find(({ schema }) => schema === homeName) ?? home?.store;
   const places: [Place, Matches][] = [];
   const [consumers, counted, histories] = [new Set<string>(), new Set<string>(), [] as string[]];
-  let [withoutId, sharedEffects] = [0, 0];
+  let withoutId = 0;
   let otherSchemas = home !== undefined && [homeName, ...home.others].some((one) => !schemas.includes(one));
   for (const store of new Set(atHome === undefined ? stores : [atHome, ...stores])) {
     const isWhole = stores.includes(store);
@@ -145,7 +152,6 @@ export async function planErase(
     const found = await findToErase(place, search);
     places.push([place, found]);
     for (const name of await matchNames(store, found)) counted.add(`${store.schema} ${name}`);
-    sharedEffects += await countSharedEffects(place, found);
     if (isHome && tenant === undefined) otherSchemas = true;
     if (!reachesHistory) histories.push(store.schema);
     if (!isWhole) continue;
@@ -161,7 +167,6 @@ export async function planErase(
   const unsearched = {
     ...unreadable,
     ...(encoded > 0 && { encoded }),
-    ...(sharedEffects > 0 && { sharedEffects }),
     withoutId,
     histories,
     consumers: [...consumers].sort(),
@@ -176,19 +181,18 @@ const mayMatch = ({ messages, effects, errors, undecoded, unreadable }: Matches,
   effects.keys().some((name) => !own.effects.has(name)) ||
   Object.values(unreadable).some(Boolean);
 
-/** An effect with its own id is tied to its message only by their transaction. */
-const countSharedEffects = (
-  { store, reachesHistory }: Place,
-  { messages, effects }: Matches,
-): Promise<number> =>
+/** Those of the named effects that may belong to what was found. For a second run, also those that are erased if no message is left. */
+const fittingEffects = (
+  [{ store, reachesHistory }, found]: ErasePlan["places"][number],
+  named: readonly ErasedEffect[],
+): Promise<ErasedEffect[]> =>
   transaction(store, async (tx) => {
-    const { possible } = await effectsOf(tx, { digests: digestsOf([...messages.values()]), reachesHistory });
-    const targets = {
-      digests: [],
-      effects: possible.filter((digest) => !effects.has(digest)),
-      reachesHistory,
-    };
-    return (await storedEffects(tx, targets)).filter(isDoubtful).length;
+    const digests = digestsOf([...found.messages.values()]);
+    const linked = await linkedEffects(tx, { digests, reachesHistory }, named);
+    const own = new Set([...found.effects.keys(), ...linked.flatMap((one) => one.effects)]);
+    return (await namedEffects(tx, reachesHistory, named)).filter(
+      (one) => own.has(one.digest) || (digests.length === 0 && !one.hasContent),
+    );
   });
 
 /** An effect or an error of a message that matches is a part of that message. */
@@ -210,12 +214,15 @@ async function matchNames(store: StoreCore, { messages, effects, errors }: Match
 export async function carryOutErase(
   { consumer, search, places, matched, unsearched }: ErasePlan,
   { by, why }: Decider,
-  { discard = false, dryRun = false }: Omit<EraseMatchingOptions, "atMost">,
+  { discard = false, dryRun = false, effects: named }: Omit<EraseMatchingOptions, "atMost">,
 ): Promise<ErasedMatching> {
+  const fitting: ErasedEffect[] = [];
+  for (const place of named?.length ? places : []) fitting.push(...(await fittingEffects(place, named!)));
+  refuseOtherEffects(named, fitting);
   const { text, key, tenant } = search;
   const decider = { by: without(search, by), why: without(search, why) };
   const subject = { consumer, tenant, text: text && "erased", key: key && "erased" };
-  const choice = { decision: { kind: "erase", queue: consumer, subject }, discard, dryRun };
+  const choice = { decision: { kind: "erase", queue: consumer, subject }, discard, dryRun, named };
   const erased: Erased[] = [{ bodies: 0, quarantine: 0, responses: 0, attempts: 0, effects: 0 }];
   const left = new Map<string, stored.EraseLeft>();
   const staying: stored.EraseStaying[] = [];
@@ -225,10 +232,9 @@ export async function carryOutErase(
     for (let at = 0; at < Math.max(messages.length, effects.length, errors.length); at += partSize) {
       const cut = <One>(all: readonly One[]): readonly One[] => all.slice(at, at + partSize);
       const part = { messages: cut(messages), effects: cut(effects), errors: cut(errors), ...choice };
-      const done = await stored.erasePart(place, part, decider);
+      const done = await stored.erasePart(place, { ...part, matching: found.effects }, decider);
       erased.push(done.erased);
-      for (const one of done.left)
-        left.set(one.reason === "unsent" ? JSON.stringify(one) : `${left.size}`, one);
+      for (const one of done.left) left.set(one.destination ? JSON.stringify(one) : `${left.size}`, one);
     }
     for (const id of found.inHand)
       left.set(`${left.size}`, { reason: "unprocessed", schema: place.store.schema, id });
@@ -279,7 +285,11 @@ export async function eraseMatching(
   { consumer, search, options }: { consumer: string; search: EraseSearch; options: EraseMatchingOptions },
   decider: Decider,
 ): Promise<ErasedMatching> {
-  checkOptions("eraseMatching: ", options, { ...limitFields, discard: aFlag });
+  checkOptions("eraseMatching: ", options, {
+    ...limitFields,
+    discard: aFlag,
+    effects: mustBe("a list", Array.isArray),
+  });
   const checked = checkedDecider(decider);
   const atMost = atMostIn(options, "eraseMatching needs atMost: how many messages may match.");
   const plan = await planErase([store], consumer, search);

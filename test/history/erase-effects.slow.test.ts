@@ -18,9 +18,9 @@ const bob = "bob@example.com";
 async function receipts(t: TestContext, route: object = {}, mail: object = {}) {
   const given = await shop(t);
   const handler: MessageHandler = (message, { outbox }) => {
-    const { to, rejects } = message.json() as { to: string; rejects?: true };
+    const { to, rejects, quiet } = message.json() as { to: string; rejects?: true; quiet?: true };
     if (rejects) return quarantine("unclear");
-    outbox.send({ destination: "mail", id: `receipt/${message.id}`, json: { to } });
+    if (!quiet) outbox.send({ destination: "mail", id: `receipt/${message.id}`, json: { to } });
     return undefined;
   };
   const deliver = (effect: { text(): string | null }) => sent(`250 accepted ${effect.text()}`);
@@ -30,11 +30,15 @@ async function receipts(t: TestContext, route: object = {}, mail: object = {}) {
         ...given.options,
         name,
         maxTransactionMs: 60_000,
-        routes: { orders: { history: "7d", handler, ...route } },
+        routes: { orders: { history: "7d", handler, ...route }, other: { handler } },
         destinations: { mail: { deliver, ...mail } },
       }),
     );
-    return { orders: consumer.route("orders"), relay: () => consumer.runDue({ timeLimitMs: 120_000 }) };
+    return {
+      orders: consumer.route("orders"),
+      other: consumer.route("other"),
+      relay: () => consumer.runDue({ timeLimitMs: 120_000 }),
+    };
   }
   const erase = (words: string, consumer = "shop") =>
     runHere(`erase --consumer ${consumer} --why asked ${words}`.split(" "), {
@@ -84,27 +88,87 @@ test("an erasure by id waits for a quarantined effect with its own id, and then 
   assert.deepEqual(await left(), []);
 });
 
+const byKey = "--key 17 --tenant north --at-most 1";
+const others = ["11", "12", "13", "14", "15", "16", "18"].map((id) => order(id, bob));
+
 for (const [cause, route] of [
   ["a shared transaction", { lanes: 1, transactions: "shared" }],
   ["a route without ids", { protect: idempotent() }],
 ] as const)
-  test(`${cause} hides whose an effect is, so an erasure exits with 3 until the effect is named`, async (t) => {
-    const { orders, relay, erase, left } = await receipts(t, route);
-    const others = ["11", "12", "13", "14", "15", "16", "18"].map((id) => order(id, bob));
-    await orders.processBatch([...others, order("17", email), order("17", "eve@example.com", "south")]);
-    await relay();
-    assert.equal((await erase("--key 17 --tenant north --dry-run")).code, 3);
-    for (const words of [byId, byId, `${byId} --effect mail/misspelt`]) {
-      const { code, stderr } = await erase(words);
-      assert.equal(code, 3);
-      assert.doesNotMatch(stderr, /Nothing of/);
-    }
-    assert.deepEqual(await left(), ["inbox.attempt"]);
-    assert.equal((await erase(`${byId} --effect mail/receipt/17`)).code, 0);
-    assert.deepEqual(await left(), []);
-    for (const other of [bob, "eve@example.com"])
-      assert.ok((await left(other)).includes("inbox.attempt"), other);
-  });
+  for (const words of [byId, byKey]) {
+    test(`${cause} hides whose an effect is, so erase ${words} lists it until it is named`, async (t) => {
+      const { orders, other, relay, erase, left } = await receipts(t, route);
+      await other.process(order("earlier", "kim@example.com"));
+      await orders.processBatch([...others, order("17", email), order("17", "eve@example.com", "south")]);
+      await relay();
+      for (const _ of ["first", "second"]) {
+        const { code, stdout, stderr } = await erase(`${words} --json`);
+        assert.equal(code, 3);
+        assert.match(stderr, /--effect none: .*mail\/receipt\/17/);
+        assert.match(stdout, /"destination":"mail","id":"receipt\/17"/);
+        assert.doesNotMatch(stderr, /Nothing of|receipt\/earlier/);
+      }
+      for (const wrong of ["mail/misspelt", "mail/receipt/earlier"]) {
+        const { code, stderr } = await erase(`${words} --effect mail/receipt/17 --effect ${wrong}`);
+        assert.deepEqual([code, stderr.includes(`other messages: ${wrong}.`)], [2, true]);
+      }
+      assert.ok((await left()).includes("inbox.attempt"));
+      for (const _ of ["first", "second"])
+        assert.equal((await erase(`${words} --effect mail/receipt/17`)).code, 0);
+      assert.deepEqual(await left(), []);
+      for (const other of [bob, "eve@example.com", "kim@example.com"])
+        assert.ok((await left(other)).includes("inbox.attempt"), other);
+    });
+
+    test(`after ${cause}, erase ${words} --effect none completes for a message without effects`, async (t) => {
+      const { orders, relay, erase, left } = await receipts(t, route);
+      await orders.processBatch([...others, { ...order("17", email), json: { to: email, quiet: true } }]);
+      await relay();
+      assert.equal((await erase(words)).code, 3);
+      assert.equal((await erase(`${words} --effect none`)).code, 0);
+      assert.deepEqual([await left(), (await left(bob)).includes("inbox.attempt")], [[], true]);
+    });
+  }
+
+test("a search keeps a message while an effect that was named is not sent", async (t) => {
+  const { orders, relay, erase, left } = await receipts(t, { lanes: 1, transactions: "shared" });
+  await orders.processBatch([...others, order("17", email)]);
+  assert.match((await erase(`${byKey} --effect mail/receipt/17`)).stderr, /not sent yet.*mail\/receipt\/17/);
+  await relay();
+  assert.equal((await erase(byKey)).code, 3);
+  assert.deepEqual([(await erase(`${byKey} --effect mail/receipt/17`)).code, await left()], [0, []]);
+});
+
+test("a message without a kept id is not doubted for the effects of other routes and tenants", async (t) => {
+  const { orders, other, relay, erase } = await receipts(t, { protect: idempotent() }, { history: "7d" });
+  await other.process(order("1", bob));
+  await orders.process(order("2", bob, "south"));
+  await orders.process({ ...order("17", email), json: { to: email, quiet: true } });
+  await relay();
+  assert.deepEqual([(await erase(byKey)).code, (await erase(byId)).code], [0, 0]);
+});
+
+test("an erasure refuses a misspelt tenant, but not one of which only ids are left", async (t) => {
+  const { other, erase } = await receipts(t);
+  await other.process({ ...order("17", email), json: { quiet: true } });
+  const { code, stderr } = await erase("--tenant nroth --at-most 1");
+  assert.deepEqual([code, /No tenant "nroth" is known/.test(stderr)], [2, true]);
+  assert.equal((await erase("--tenant north --at-most 1")).code, 0);
+});
+
+test("a key finds the effects that have it, also if their message has no history", async (t) => {
+  const handler: MessageHandler = ({ key }, { outbox }) =>
+    void outbox.send({ destination: "mail", key, json: { email } });
+  const { orders, relay, erase, left } = await receipts(
+    t,
+    { history: undefined, handler },
+    { history: "7d" },
+  );
+  await orders.process(order("17", email));
+  await relay();
+  assert.deepEqual(await left(), ["inbox.attempt", "inbox.inbox_history"]);
+  assert.deepEqual([(await erase(byKey)).code, await left()], [0, []]);
+});
 
 test("an erasure by id exits with 3 while another consumer has the response to an effect, and leaves that", async (t) => {
   const { open, erase, left } = await receipts(t, { history: undefined });

@@ -203,6 +203,11 @@ test("an erasure is not complete if it cannot tell whose an effect of a shared t
     .route("orders")
     .processBatch([..."abcdefgh"].map((id) => ({ producer: "web", id, key: id, json: {} })));
   await consumer.runDue({ timeLimitMs: 120_000 });
-  const { isComplete, unsearched } = await admin.eraseMatching("shop", { key: "f" }, ann, { atMost: 1 });
-  assert.deepEqual([isComplete, unsearched.sharedEffects! > 1], [false, true]);
+  const { isComplete, left } = await admin.eraseMatching("shop", { key: "f" }, ann, { atMost: 1 });
+  assert.deepEqual(
+    [isComplete, left.some(({ reason, id }) => reason === "doubtful" && id === "f")],
+    [false, true],
+  );
+  const choice = { atMost: 1, effects: [{ ...partner, id: "f" }] };
+  assert.equal((await admin.eraseMatching("shop", { key: "f" }, ann, choice)).isComplete, true);
 });

@@ -1,10 +1,13 @@
 import { carryOutErase, checkSearch, planErase, type ErasedMatching } from "../../operate/erase-matching.ts";
+import { isStoredName } from "../../store/explain/stored-name.ts";
+import type { ErasedEffect } from "../../store/retention/erase.ts";
 import type { EraseLeft } from "../../store/retention/erase-found.ts";
 import type { EraseSearch } from "../../store/retention/find-to-erase.ts";
 import { confirmAtMost, deciderOf, withStore, type DecisionOptions } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
+import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { cell, counted, countsOf } from "../output/table.ts";
+import { showList } from "../../util/show-value.ts";
 import { encodedAdvice } from "../../store/decoded-values.ts";
 
 /** The values of `inbox erase` without an id. */
@@ -12,6 +15,7 @@ export interface SearchOptions extends DecisionOptions, EraseSearch {
   readonly consumer: string;
   readonly atMost?: number;
   readonly discard?: true;
+  readonly effect?: readonly ErasedEffect[];
 }
 
 /** `inbox erase` with `--text`, `--key` or `--tenant` in place of an id. Several schemas are counted together. */
@@ -23,16 +27,24 @@ export async function eraseBySearch(io: Io, options: SearchOptions): Promise<voi
     const stores = io.manySchemas?.map((schema) => ({ ...store, schema })) ?? [store];
     const plan = await planErase(stores, consumer, { text, key, tenant });
     const { matched: count } = plan;
+    const searched = plan.places.map(([place]) => place.store);
+    if (
+      tenant &&
+      count === 0 &&
+      !(await isStoredName(searched, { kind: "tenant", name: tenant, inLedger: true }))
+    )
+      throw new UsageError(`No tenant ${JSON.stringify(tenant)} is known here. Nothing was erased.`);
     const fit = counted(count, "message matches", "messages match");
     if (atMost !== undefined || !dryRun)
       await confirmAtMost(io, atMost, { fit, count, verb: "erase", refused: "Nothing was erased." });
     // The answer may have taken long. Only what was counted is erased, but the result must be true now.
     const now = atMost === undefined && !dryRun ? await planErase(stores, consumer, plan.search) : plan;
     const matchedSince = now.counted.difference(plan.counted).size;
-    const done = await carryOutErase({ ...plan, unsearched: now.unsearched }, decider, options);
+    const choice = { ...options, effects: options.effect };
+    const done = await carryOutErase({ ...plan, unsearched: now.unsearched }, decider, choice);
     const result = matchedSince === 0 ? done : { ...done, matchedSince, isComplete: false };
     if (json) io.print(JSON.stringify(result));
-    const { lacksHistoryRights: _, ...counts } = result.erased;
+    const { lacksHistoryRights: _, doubtfulEffects: __, ...counts } = result.erased;
     const rows = countsOf(counts);
     io.say(
       `${fit}. ${dryRun ? "Would erase" : "Erased"} ${rows === "" ? "nothing" : `these rows: ${rows}`}.`,
@@ -47,10 +59,19 @@ export async function eraseBySearch(io: Io, options: SearchOptions): Promise<voi
   });
 }
 
+export const doubtfulText =
+  "Left: Effects that may be this customer's or another's. Run it again with --effect for each that is this customer's, or with --effect none";
+
+/** A line with the first 20 names. */
+export const listed = (text: string, names: readonly string[]): string =>
+  `${text}: ${showList(names, 20)}${names.length > 20 ? ", which --json lists" : ""}.`;
+
 const reasons: Readonly<Record<EraseLeft["reason"] | "skipped", string>> = {
   unprocessed: "Left: Messages that are not processed yet. Wait, or add --discard to never process them",
   "effects-unsent": "Left: Messages whose effects are not sent yet",
   unsent: "Left: Effects that are not sent yet. Wait, or cancel or discard them, and then erase again",
+  "effects-doubtful": "Left: Messages that may have requested the following effects",
+  doubtful: doubtfulText,
   skipped: "Skipped, because the text is only part of a longer address, number or word",
 };
 
@@ -63,8 +84,7 @@ const leftLines = ({ left, skipped }: ErasedMatching, withSchema: boolean): read
         return withSchema ? `${name} in ${schema}` : name;
       },
     );
-    const more = names.length > 20 ? ` and ${names.length - 20} more, which --json lists` : "";
-    return names.length === 0 ? [] : [`${text}: ${names.slice(0, 20).join(", ")}${more}.`];
+    return names.length === 0 ? [] : [listed(text, names)];
   });
 
 function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] {
@@ -75,17 +95,13 @@ function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] 
       `Not erased: messages that have this key or id encoded as JSON, such as in quotes. ${encodedAdvice}`,
     ],
     [
-      unsearched.sharedEffects ?? 0,
-      "Not erased: effects with ids of their own that may belong to these messages or to others. Erase each that is this customer's by its id, with --text and its --tenant",
-    ],
-    [
       keyMissing,
       "Not searched: encrypted bodies and errors whose key is missing. Give it with --module or --config",
     ],
     [damaged, "Not searched: encrypted bodies that do not decrypt with their key"],
     [
       notText,
-      "Not searched for certain: binary or compressed payloads, also inside Base64. Erase those by --key or by id",
+      "Not searched for certain: binary or compressed payloads, also inside Base64. Every search for a text exits with 3 while they are kept, so erase this customer's by --key, --tenant or id",
     ],
     [
       withoutId,

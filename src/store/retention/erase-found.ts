@@ -13,21 +13,23 @@ import {
   eraseFilters,
   eraseLocked,
   erasing,
+  linkedEffects,
   lockTargets,
   unsentEffects,
   type Erased,
+  type ErasedEffect,
   type Locked,
 } from "./erase.ts";
 import { digestsOf, type EraseSearch, type Match, type Place } from "./find-to-erase.ts";
-import { requestedWith } from "./requested-with.ts";
 
 /** Something that matches, and was not erased. */
 export interface EraseLeft {
   /**
    * `unprocessed`: the message waits or is in quarantine, and `discard` was not set. `effects-unsent`: one of its effects is not sent yet.
-   * `unsent`: it is such an effect.
+   * `unsent`: it is such an effect. `effects-doubtful`: an effect may be this message's or another's, and `effects` was not set.
+   * `doubtful`: it is such an effect.
    */
-  readonly reason: "unprocessed" | "effects-unsent" | "unsent";
+  readonly reason: "unprocessed" | "effects-unsent" | "unsent" | "effects-doubtful" | "doubtful";
   /** Where it is. */
   readonly schema: string;
   /** The id of the message or the effect. */
@@ -58,6 +60,10 @@ export interface Part {
   readonly messages: readonly Match[];
   readonly effects: readonly Match[];
   readonly errors: readonly string[];
+  /** The effects of all parts, by digest. */
+  readonly matching: ReadonlyMap<string, Match>;
+  /** See `linkedEffects`. */
+  readonly named: readonly ErasedEffect[] | undefined;
   readonly decision: NewDecision;
   readonly discard: boolean;
   readonly dryRun: boolean;
@@ -75,10 +81,10 @@ function withoutOthers({ entries, bodies }: Locked, messages: readonly Match[]):
   };
 }
 
-/** Erases a part of what was found, but for the messages that an erase by id would refuse. */
+/** Erases a part of what was found, but for unprocessed messages, and those that must lead a second run to an effect. */
 export const erasePart = (
   { store, reachesHistory }: Place,
-  { messages, effects, errors, decision: decided, discard, dryRun }: Part,
+  { messages, effects, errors, matching, named, decision: decided, discard, dryRun }: Part,
   decider: Decider,
 ): Promise<{ readonly erased: Erased; readonly left: readonly EraseLeft[] }> =>
   erasing(store, async (connection) => {
@@ -87,7 +93,7 @@ export const erasePart = (
     const ignored = messages.flatMap((one) => one.ignored ?? []);
     const reached = await lockTargets(connection, { digests, entries, discard });
     const locked = withoutOthers(reached, messages);
-    const requested = (await requestedWith(connection, digests)).filter(({ isShared }) => !isShared);
+    const requested = await linkedEffects(connection, { digests, reachesHistory }, named);
     const others = [
       ...effects.flatMap(({ digest }) => digest ?? []),
       ...requested.flatMap((one) => one.effects),
@@ -101,6 +107,9 @@ export const erasePart = (
       entry.id,
       ...entry.digests.split(" ").slice(entry.isConflict ? 1 : 0),
     ];
+    const isLeft = ({ digest }: { readonly digest: string }): boolean => !matching.has(digest);
+    for (const one of requested.filter((one) => one.doubtful.some(isLeft)))
+      for (const digest of one.messages) kept.set(digest, "effects-doubtful");
     for (const { id } of unsent) kept.set(messageOfEffect(id), "effects-unsent");
     for (const one of requested.filter((one) => one.effects.some((effect) => isUnsent.has(effect))))
       for (const digest of one.messages) kept.set(digest, "effects-unsent");
@@ -148,6 +157,9 @@ export const erasePart = (
       ...[...unsent, ...bundled.map(({ queue, id }) => ({ destination: queue.slice(1), id }))].map(
         ({ destination, id }): EraseLeft => ({ reason: "unsent", schema, destination, id }),
       ),
+      ...requested
+        .flatMap((one) => one.doubtful.filter(isLeft))
+        .map(({ destination, id }): EraseLeft => ({ reason: "doubtful", schema, destination, id })),
     ];
     const result = { erased: { ...erased, attempts }, left };
     return dryRun ? undone(result) : result;

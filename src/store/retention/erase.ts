@@ -1,4 +1,4 @@
-import { hasCode, InboxError } from "../../errors.ts";
+import { hasCode, InboxError, invalidOption } from "../../errors.ts";
 import { familyOf } from "../../message/descent.ts";
 import type { Identity } from "../../message/message.ts";
 import { printable, showList } from "../../util/show-value.ts";
@@ -9,7 +9,7 @@ import { lookAgain } from "../queue/parked.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { ignoredDigestSql } from "../ledger/ignored.ts";
-import { effectsOf } from "./requested-with.ts";
+import { requestedNear, requestedWith } from "./requested-with.ts";
 
 /** An effect to which the handler gave an id. */
 export interface ErasedEffect {
@@ -26,8 +26,8 @@ export interface EraseRequest {
   readonly digest: string;
   /** Erases a message that is not processed yet, too. It is discarded. */
   readonly discard: boolean;
-  /** All effects of the message to which its handler gave ids, if its transaction does not show them. */
-  readonly effects: readonly ErasedEffect[];
+  /** See `linkedEffects`. */
+  readonly effects: readonly ErasedEffect[] | undefined;
   /** Counts what would be erased, and erases nothing. */
   readonly dryRun: boolean;
 }
@@ -46,8 +46,8 @@ export interface Erased {
   readonly effects: number;
   /** Rows of the history. Missing if there was none. */
   readonly history?: number;
-  /** How many effects were left, because they may be another message's. Name this message's in `effects`. Missing if none. */
-  readonly sharedEffects?: number;
+  /** The effects that were left, because they may be another message's. Name this message's in `effects`. Missing if none. */
+  readonly doubtfulEffects?: readonly ErasedEffect[];
   /** Set if the database role may not read and update the table `inbox_history`, so that the message may still be there. */
   readonly lacksHistoryRights?: true;
 }
@@ -124,14 +124,15 @@ const effectName = "e.digest, e.tenant, e.producer, e.message_id";
 /** Scans. It also finds effects by the queues and ids in parameters 3 and 4. */
 const storedEffectsSql = (reachesHistory: boolean): string => `
 select ${hexOf("e.digest")} as digest, e.tenant, e.producer, bool_or(e.holds) as "hasContent", bool_or(e.named) as "isNamed",
-       bool_or(e.message_id ~ '^[0-9a-f]{32}-[0-9]+$') as "isDerived", e.producer in (select k.consumer from inbox.retention k) as "isOfConsumer"
+       substr(e.queue, 2) as destination, e.message_id as id, exists (select from inbox.effect f where f.digest = e.digest) as "hasTime",
+       e.message_id ~ '^[0-9a-f]{32}-[0-9]+$' as "isDerived", e.producer in (select k.consumer from inbox.retention k) as "isOfConsumer"
   from (select e.*, (e.queue, e.message_id) in (select * from unnest($3::text::text[], $4::text::text[])) as named
           from (select e.queue, ${effectName}, ${hasBody} as holds from inbox.waiting e
                 union all select e.queue, ${effectName}, ${hasReason} from inbox.quarantine e
                 union all select e.queue, ${effectName}, ${hasAnswer} from inbox.attempt e
                 ${reachesHistory ? `union all select e.consumer, ${effectName}, true from inbox.inbox_history e where ${inEffectHistory}` : ""}) e) e
  where e.named or ${isEffect}
- group by e.digest, e.tenant, e.producer`;
+ group by e.queue, ${effectName}`;
 
 /** Scans of what waits, and of the bundles. */
 const unsentSql = `
@@ -289,29 +290,32 @@ async function eraseIn(
         "add --discard, or discard: true.",
     );
   }
-  const { own, possible } = await effectsOf(connection, message);
-  const stored = await storedEffects(connection, { digests: [], effects: possible, reachesHistory }, effects);
-  // Other tenants and consumers may use the same id.
-  const named = stored.filter(({ isNamed, digest, tenant, producer, isOfConsumer }) => {
-    const isNear = isNamed && possible.includes(digest);
-    const fitsTenant = tenant === "" || tenant === identity.tenant || (isNear && identity.tenant === "");
-    return isNamed && fitsTenant && (isNear || !isOfConsumer || producer === familyOf(consumer));
-  });
+  const linked = await linkedEffects(connection, message, effects);
+  const own = new Set(linked.flatMap((one) => one.effects));
+  // A history may outlast the time of an effect's request. Other tenants and consumers may use the same id.
+  const named = (await namedEffects(connection, reachesHistory, effects)).filter(
+    ({ digest, hasTime, tenant, producer, isOfConsumer }) =>
+      own.has(digest) ||
+      (!hasTime &&
+        ["", identity.tenant].includes(tenant) &&
+        (!isOfConsumer || producer === familyOf(consumer))),
+  );
+  refuseOtherEffects(effects, named);
   const targets = { ...message, effects: [...own, ...named.map((one) => one.digest)] };
   const unsent = await unsentEffects(connection, targets);
   if (unsent.length > 0) {
-    const names = showList(unsent.map(({ destination, id }) => printable(`${destination}/${id}`)));
     throw new InboxError(
       "decision-needs",
-      `${unsent.length} effects of the message are not sent yet: ${names}. Wait until they are, or cancel or discard them.`,
+      `${unsent.length} effects of the message are not sent yet: ${showList(unsent.map(nameOf))}. Wait until they are, or cancel or discard them.`,
     );
   }
   const decided = { kind: "erase", queue: consumer, subject: { ...identity }, matched: 1 };
   const decision = await insertDecision(connection, decider, decided);
-  const sharedEffects = named.length > 0 ? 0 : stored.filter((one) => !one.isNamed && isDoubtful(one)).length;
+  const doubtful = new Map(linked.flatMap((one) => one.doubtful).map((one) => [nameOf(one), one]));
+  const doubtfulEffects = [...doubtful.values()].map(({ destination, id }) => ({ destination, id }));
   return {
     ...(await eraseLocked(connection, { ...targets, decision }, locked)),
-    ...(sharedEffects > 0 && { sharedEffects }),
+    ...(doubtful.size > 0 && { doubtfulEffects }),
     ...(!reachesHistory && { lacksHistoryRights: true }),
   };
 }
@@ -370,8 +374,8 @@ export async function unsentEffects(
 }
 
 type StoredEffect = Readonly<
-  Record<"digest" | "tenant" | "producer", string> &
-    Record<"hasContent" | "isNamed" | "isDerived" | "isOfConsumer", boolean>
+  Record<"digest" | "tenant" | "producer" | "destination" | "id", string> &
+    Record<"hasContent" | "hasTime" | "isNamed" | "isDerived" | "isOfConsumer", boolean>
 >;
 
 /** What the tables have of the targets' effects, and of those with these names. It locks nothing. */
@@ -388,8 +392,52 @@ export async function storedEffects(
   ]);
 }
 
-/** Whether an effect has something to erase, and an id that does not show its message. */
-export const isDoubtful = ({ hasContent, isDerived }: StoredEffect): boolean => hasContent && !isDerived;
+/**
+ * The effects of messages, for each transaction. An effect with an id of its own is tied to its message only by the time of that transaction.
+ * If that fits other messages too, the effect is doubtful until the operator has `named` those of these messages, which may be none.
+ */
+export async function linkedEffects(
+  connection: Connection,
+  { digests, reachesHistory }: Pick<Targets, "digests" | "reachesHistory">,
+  named: readonly ErasedEffect[] | undefined,
+): Promise<readonly (Record<"messages" | "effects", readonly string[]> & { doubtful: StoredEffect[] })[]> {
+  const near = reachesHistory ? await requestedNear(connection, digests) : [];
+  const requested = [...(await requestedWith(connection, digests)), ...near];
+  const shared = requested.flatMap((one) => (one.isShared ? one.effects : []));
+  const rows = await storedEffects(connection, { digests: [], effects: shared, reachesHistory }, named);
+  const stored = Map.groupBy(rows, ({ digest }) => digest);
+  return requested.map(({ messages, tenants, effects, isShared }) => {
+    if (!isShared) return { messages, effects, doubtful: [] };
+    const possible = effects
+      .flatMap((digest) => stored.get(digest) ?? [])
+      .filter(({ tenant }) => !tenant || tenants.includes("") || tenants.includes(tenant));
+    const doubtful = named ? [] : possible.filter((one) => one.hasContent && !one.isDerived);
+    return { messages, effects: possible.flatMap((one) => (one.isNamed ? one.digest : [])), doubtful };
+  });
+}
+
+/** What the tables have under these names, of any tenant and producer. */
+export const namedEffects = (
+  connection: Connection,
+  reachesHistory: boolean,
+  named: readonly ErasedEffect[] | undefined,
+): Promise<readonly StoredEffect[]> =>
+  storedEffects(connection, { digests: [], effects: [], reachesHistory }, named);
+
+/** An effect as `--effect` takes it. */
+export const nameOf = ({ destination, id }: ErasedEffect): string => printable(`${destination}/${id}`);
+
+/** Throws `invalid-option` if a named effect is not among those that may be erased. */
+export function refuseOtherEffects(
+  named: readonly ErasedEffect[] | undefined,
+  fitting: readonly ErasedEffect[],
+): void {
+  const others = new Set(named?.map(nameOf)).difference(new Set(fitting.map(nameOf)));
+  if (others.size > 0)
+    throw invalidOption(
+      `These effects are unknown, or belong to other messages: ${showList([...others])}. Nothing was erased.`,
+    );
+}
 
 /** A role that was made for an earlier release may have no rights on the history. */
 export const mayEraseHistory = (connection: Connection): Promise<boolean> =>

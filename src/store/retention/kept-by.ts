@@ -2,7 +2,7 @@ import type { Identity } from "../../message/message.ts";
 import { textArray } from "../array.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
 import { hexOf, mayEraseHistory, storedEffects } from "./erase.ts";
-import { effectsOf } from "./requested-with.ts";
+import { requestedWith } from "./requested-with.ts";
 
 const isMessage = (row: string): string =>
   `${row}.tenant = $1::text and ${row}.producer = $2::text and ${row}.message_id = $3::text`;
@@ -42,11 +42,10 @@ export const keptBy = (store: StoreCore, { tenant, producer, id }: Identity): Pr
       digestsSql,
       [tenant, producer, id],
     )) {
-      const message = { digests: [digest], reachesHistory };
-      const effects = await storedEffects(connection, {
-        ...message,
-        effects: (await effectsOf(connection, message)).own,
-      });
+      const own = (await requestedWith(connection, [digest])).flatMap((one) =>
+        one.isShared ? [] : one.effects,
+      );
+      const effects = await storedEffects(connection, { digests: [digest], effects: own, reachesHistory });
       if (effects.some(({ hasContent }) => hasContent)) found.push(consumer);
     }
     if (!reachesHistory) return [...new Set(found)].sort();
