@@ -219,8 +219,8 @@ test("encrypted payloads need the keys of a module", async (t) => {
   });
   assert.equal(byVariable.stdout, '{"card":"4111","amount":5}');
   const without = await desk.inbox("quarantine", "show", id);
-  assert.deepEqual([without.code, without.stdout], [1, ""]);
-  assert.match(without.stderr, /key "k1"/);
+  assert.equal(without.code, 0);
+  assert.match(without.stdout, /encrypted with the payload key "k1"[^]*payload +hidden: 26 bytes/);
   // What needs no payload needs no key.
   assert.match((await desk.inbox("quarantine", "list")).stdout, /m1/);
   assert.equal((await desk.inbox("quarantine", "retry", id, ...why)).code, 0);

@@ -120,6 +120,7 @@ for (const kind of brokers) {
       await recipe(["operations/repairs.md", "--bodies"], {
         ">": "--consumer",
         "entries.ndjson": "accounting",
+        "consumer.ts": module,
       }),
       /"p-3"/,
     );

@@ -93,6 +93,8 @@ async function printBodies(
     const entry = await admin.entry(entryId);
     if (entry?.messageId === undefined || entry.body === undefined) {
       left++;
+      // A payload that is gone, as after a retry, is not work left undone.
+      if (entry?.body !== undefined) io.end(exitCodes.foundSomething);
       continue;
     }
     const { messageId: id, producer = "", body } = entry;
@@ -101,8 +103,8 @@ async function printBodies(
     await io.write(`${event}\n`);
   }
   if (left > 0) io.say(`${counted(left, "entry", "entries")} without an id or a payload left out.`);
-  if (left + others > 0) io.end(exitCodes.foundSomething);
   if (others === 0) return;
+  io.end(exitCodes.foundSomething);
   io.say(
     `${counted(others, "entry", "entries")} of other consumers left out. Export those with their own modules.`,
   );

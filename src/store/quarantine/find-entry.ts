@@ -1,7 +1,7 @@
 import type { FingerprintMode } from "../../message/fingerprint.ts";
 import { isOwn } from "../../message/hidden.ts";
 import { query, type StoreCore } from "../connection.ts";
-import { storedBody, type Body, type BodyRow } from "../sealer.ts";
+import { sealedOverhead, storedBody, type Body, type BodyRow } from "../sealer.ts";
 import { queueOf } from "../queue/queue-name.ts";
 import { isRowId } from "../safe-text.ts";
 import { openErrors, quarantineColumns, sourceColumn, type QuarantineRow } from "./quarantine-row.ts";
@@ -81,8 +81,9 @@ export async function findEntry(store: StoreCore, id: string): Promise<Quarantin
   ): Promise<Body | undefined> => {
     if (text === undefined) return undefined;
     const stored = storedBody({ ...payload, headers: text });
-    // It is hidden as a whole, so its key is not needed.
-    if (stored.keyId !== null && !isOwn(store.hidden, row)) return { headers: {}, payload: stored.payload };
+    // It is hidden as a whole, so only its size counts, and its key is not needed.
+    if (stored.keyId !== null && !isOwn(store.hidden, row))
+      return { headers: {}, payload: stored.payload?.subarray(sealedOverhead) ?? null };
     return store.sealer.open({ consumer, digest: owner, identity }, stored);
   };
   const waiting = await open(waitingDigest, headers, { payloadHex, keyId });
