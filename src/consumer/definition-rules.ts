@@ -24,7 +24,7 @@ import { destinationRules } from "../relay/destination-rules.ts";
 import { shapeOf } from "../store/drivers/shapes.ts";
 import { webhookRules } from "../webhooks/webhook-rules.ts";
 import type { ConsumerDefinition } from "./definition.ts";
-import type { MadeDestination, OwnDestination } from "./destination-definition.ts";
+import type { MadeDestination, OwnDestination, RouteDestination } from "./destination-definition.ts";
 import { destinationWindow } from "./history-window.ts";
 import type { RouteOverrides, Webhook } from "./route-definition.ts";
 
@@ -132,7 +132,10 @@ export const ownReceiverRules: OptionRules<Pick<Webhook, "path" | "receiver">> =
 
 export const routeWebhookRules: OptionRules<Webhook> = { ...namesOnly(webhookRules), ...ownReceiverRules };
 
+export const routeDestinationRules: OptionRules<RouteDestination> = { route: aText, failureRoute: aText };
+
 export const madeDestinationRules: OptionRules<MadeDestination> = {
+  failureRoute: aText,
   via: aFunction,
   validate: aSchema,
   history: (history) => void destinationWindow(history),
@@ -143,6 +146,7 @@ const { maxBatch: _, ...ofDelivery } = destinationRules;
 export const ownDestinationRules: OptionRules<OwnDestination> = {
   deliver: aFunction,
   recipientOf: aFunction,
+  failureRoute: aText,
   validate: aSchema,
   history: madeDestinationRules.history,
   ...namesOnly(ofDelivery),

@@ -15,8 +15,35 @@ export type Deliver<Schema = unknown> = (
   context: DeliveryContext,
 ) => DeclaredResult;
 
+/** The option that every kind of destination has. `Routes`: the names of the consumer's routes. */
+interface WithFailureRoute<Routes> {
+  /**
+   * The route that gets a message when an effect goes to quarantine or expires. The message commits with that outcome. Give the route
+   * `validate: endedEffect`. See docs/advanced/later.md. Default: none.
+   *
+   * @remarks
+   * The message has the effect's tenant and key, and waits for the earlier messages of that key. An operator can still retry an effect
+   * in quarantine, and renew an expired effect if the destination has a `history`. A cancel or a discard sends no message.
+   */
+  readonly failureRoute?: Routes | undefined;
+}
+
+/** One of the consumer's own routes as a destination, for work that happens later. See docs/advanced/later.md. */
+export interface RouteDestination<Routes = string> extends WithFailureRoute<Routes> {
+  /**
+   * The route that gets each effect as a message when it is due, with the effect's id, tenant and key. The route's `validate` gives the
+   * effect's `json` its type, and `outbox.send` checks it.
+   *
+   * @remarks
+   * Until it is due, the effect holds up nothing. Then it is a stored message, and `cancel` answers `already-sent`. The message waits for
+   * all earlier messages of its tenant and key on any route, including those that are failing, paused or in quarantine.
+   */
+  readonly route: Routes;
+}
+
 /** A destination to which a function of yours sends. */
-export interface OwnDestination<Schema = unknown> extends Omit<DeliveryOptions, "maxBatch"> {
+export interface OwnDestination<Schema = unknown, Routes = string>
+  extends Omit<DeliveryOptions, "maxBatch">, WithFailureRoute<Routes> {
   /**
    * A Standard Schema for the `json` of its effects. It gives them their type, and `outbox.send` checks them.
    *
@@ -52,7 +79,7 @@ export interface OwnDestination<Schema = unknown> extends Omit<DeliveryOptions, 
 }
 
 /** A built-in destination, or another object with `deliver` or `deliverBatch`. */
-export interface MadeDestination<Schema = unknown> {
+export interface MadeDestination<Schema = unknown, Routes = string> extends WithFailureRoute<Routes> {
   /**
    * A Standard Schema for the `json` of its effects. It gives them their type, and `outbox.send` checks them.
    *
@@ -75,8 +102,8 @@ export interface MadeDestination<Schema = unknown> {
 }
 
 /** Where the effects of one name go. */
-export type DestinationDefinition<Schema = unknown> =
-  Deliver | OwnDestination<Schema> | MadeDestination<Schema>;
+export type DestinationDefinition<Schema = unknown, Routes = string> =
+  Deliver | OwnDestination<Schema, Routes> | MadeDestination<Schema, Routes> | RouteDestination<Routes>;
 
 type Body<Schema> = Schema extends StandardSchemaV1
   ? { readonly json: JsonOf<Schema>; readonly payload?: undefined }

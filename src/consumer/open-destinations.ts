@@ -36,7 +36,7 @@ async function destinationOf(given: DestinationDefinition, setup: Setup): Promis
   if (needed !== undefined) throw invalidOption(needsProvider(needed.name, "destination"));
   if (typeof given === "function") return given;
   const made = "via" in given ? await given.via(setup) : (given as Destination);
-  const schema = given.validate as StandardSchemaV1 | undefined;
+  const schema = (given as { readonly validate?: StandardSchemaV1 }).validate;
   if (schema === undefined) return made;
   return onlyFitting(schema, typeof made === "function" ? { deliver: made } : (made ?? {}));
 }

@@ -73,6 +73,7 @@ function boundDestination(given: object, provide: Provide): unknown {
   if (typeof given === "function") return passingOn(given, provide);
   // A copy would lose the methods and the private fields of a class.
   if (Object.getPrototypeOf(given) !== Object.prototype) return given;
+  if ("route" in given) return given;
   const { via } = given as Partial<MadeDestination>;
   if (via !== undefined) return injectionOf(via) ? { ...given, via: bound(via, provide) } : given;
   return { ...given, deliver: passingOn(methodOf(given, "deliver"), provide) };
