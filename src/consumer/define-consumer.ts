@@ -2,6 +2,7 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { ignore, invalidOption } from "../errors.ts";
 import { showValue } from "../util/show-value.ts";
 import { createLog, type Log } from "../observe/log.ts";
+import { ownClock } from "../outbox/clock.ts";
 import { checkOptions } from "../util/options/option-rules.ts";
 import type { Relay } from "../relay/create-relay.ts";
 import { runDueRules, runDueWith, type DueReport, type RunDueOptions } from "./service/run-due.ts";
@@ -144,8 +145,9 @@ interface Session {
 }
 
 function createConsumer(given: ConsumerDefinition, url: string | undefined): Consumer & Insides {
-  const definition = resolveRoutes(given);
-  checkDefinition(definition);
+  const resolved = resolveRoutes(given);
+  checkDefinition(resolved);
+  const definition = { [ownClock]: { aheadMs: 0 }, ...resolved };
   for (const [name, { source, webhook, format }] of Object.entries(definition.routes))
     if ((source ?? webhook) !== undefined) checkProducer(definition, name, format);
   let session: Session | undefined;

@@ -3,6 +3,7 @@ import { InboxError, invalidOption } from "../errors.ts";
 import type { EffectCheck } from "../inbox/handlers/handler-outbox.ts";
 import { injectionOf, needsProvider } from "../inbox/handlers/injection.ts";
 import { describeIssues } from "../message/schema.ts";
+import { clockOf } from "../outbox/clock.ts";
 import { showValue } from "../util/show-value.ts";
 import type { RelayOptions } from "../relay/create-relay.ts";
 import type { Destination } from "../relay/destination.ts";
@@ -42,7 +43,8 @@ async function destinationOf(given: DestinationDefinition, setup: Setup): Promis
 }
 
 /** Makes the check of each effect that a handler requests or cancels. */
-export function effectCheck({ destinations = {} }: ConsumerDefinition): EffectCheck {
+export function effectCheck(definition: ConsumerDefinition): EffectCheck {
+  const { destinations = {} } = definition;
   function destination(name: string): void {
     if (Object.hasOwn(destinations, name)) return;
     const names = Object.keys(destinations).join(", ") || "none";
@@ -50,6 +52,7 @@ export function effectCheck({ destinations = {} }: ConsumerDefinition): EffectCh
   }
 
   return {
+    clock: clockOf(definition),
     destination,
     body(effect, json) {
       const name = effect.destination;

@@ -1,5 +1,5 @@
 import { isUint8Array } from "node:util/types";
-import { InboxError } from "../errors.ts";
+import { InboxError, invalidOption } from "../errors.ts";
 import { checkContent, checkIdentity, storableKey } from "./check-message.ts";
 import type { Fault, MessageCandidate } from "./check-message.ts";
 import { computeFingerprint, type Fingerprint, type FingerprintMode } from "./fingerprint.ts";
@@ -18,9 +18,20 @@ import { decodeUtf8, withoutByteOrderMark } from "./utf8.ts";
  * Bytes and headers are not copied. Do not change them until the message is settled.
  */
 export function createMessage(input: MessageInput): Message {
+  refuseDelay(input);
   const fault = checkIdentity(input) ?? checkContent(input);
   if (fault === undefined) return build(input);
   throw new InboxError(fault.code === "malformed" ? "invalid-option" : fault.code, fault.text);
+}
+
+/** Throws `invalid-option` for a message with the delay of an effect, because the message would be applied at once. */
+export function refuseDelay(given: object): void {
+  const { delayMs, notBefore } = given as Record<string, unknown>;
+  if ((delayMs ?? notBefore ?? undefined) === undefined) return;
+  throw invalidOption(
+    "A message cannot have delayMs or notBefore. To handle it later, declare a route destination, such as " +
+      'destinations: { remind: { route: "remind" } }, and pass the delay to outbox.send.',
+  );
 }
 
 /**

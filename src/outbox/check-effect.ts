@@ -1,4 +1,4 @@
-import { isUint8Array } from "node:util/types";
+import { isDate, isUint8Array } from "node:util/types";
 import { InboxError } from "../errors.ts";
 import { checkContent, checkIdentity, storableKey } from "../message/check-message.ts";
 import { isName } from "../message/check-name.ts";
@@ -8,6 +8,7 @@ import { showValue } from "../util/show-value.ts";
 import { refuseUnknownNames } from "../util/options/unknown-names.ts";
 import type { EffectAddress } from "../store/effects/cancel.ts";
 import type { AskedEffect, NewEffect } from "../store/effects/effect.ts";
+import type { Clock } from "./clock.ts";
 import { effectDigest, isDerivedEffectId } from "./effect-id.ts";
 import type { EffectInput, EffectTarget } from "./effect.ts";
 import { jsonText, type NotJsonError } from "./json-text.ts";
@@ -15,6 +16,8 @@ import { nearMissIn } from "./near-miss.ts";
 
 /** A hundred years. */
 const longestMs = 3_155_760_000_000;
+/** Thirty years. A time in seconds, or a date as a delay, is off by more than 50. */
+const longestDelayMs = 0.3 * longestMs;
 
 const noHeaders: Readonly<Record<string, string>> = {};
 
@@ -29,18 +32,25 @@ const fields: Record<keyof EffectInput, true> = {
   headers: true,
   tenant: true,
   delayMs: true,
+  notBefore: true,
   lifetimeMs: true,
 };
 
 /** The effect itself may be given to `cancel`. */
 const targetFields = { ...fields, producer: true } as const;
 
+/** What a consumer adds to its effects. */
+export interface EffectContext {
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+  readonly clock?: Clock | undefined;
+}
+
 /** Checks an effect and returns it in its stored form. Throws `invalid-effect`. */
 export const checkEffect = (
   producer: string,
   input: EffectInput,
-  added: Readonly<Record<string, string>> | undefined,
-): NewEffect => newEffect(readEffect(producer, (input as EffectInput | null)?.id, input, added));
+  context: EffectContext | undefined,
+): NewEffect => newEffect(readEffect(producer, (input as EffectInput | null)?.id, input, context));
 
 /**
  * Checks an effect but leaves out its digests, which take as long as everything else. `id` replaces the input's. Throws
@@ -50,20 +60,22 @@ export function readEffect(
   producer: string,
   id: unknown,
   input: Omit<EffectInput, "id">,
-  added: Readonly<Record<string, string>> | undefined,
+  { headers: added, clock }: EffectContext = {},
 ): AskedEffect {
   if (typeof input !== "object" || input === null) {
     throw invalid(undefined, `An effect must be an object, not ${showValue(input)}.`);
   }
-  const { destination, key, type, time, tenant, delayMs, lifetimeMs } = input;
+  const { destination, key, type, tenant, lifetimeMs } = input;
   const { payload, headers: own } = bodyOf(id, input);
   const headers = added === undefined ? (own ?? noHeaders) : { ...added, ...own };
   checkDestination(id, destination);
-  const candidate = { tenant, producer, id, payload, key, type, time, headers };
+  const candidate = { tenant, producer, id, payload, key, type, time: input.time, headers };
   const fault = nearMissIn(input, fields) ?? (checkIdentity(candidate) ?? checkContent(candidate))?.text;
   if (fault !== undefined) throw invalid(id, fault.replace("The message has", "It has"));
-  checkMs(id, "delayMs", delayMs);
-  checkMs(id, "lifetimeMs", lifetimeMs);
+  const delayMs = delayOf(id, input, clock);
+  // The database would date it a moment later or earlier, which at midnight is another day.
+  const time = input.time ?? (delayMs === undefined ? undefined : input.notBefore);
+  checkLifetimeMs(id, lifetimeMs);
   return {
     destination,
     tenant: tenant ?? "",
@@ -75,7 +87,7 @@ export function readEffect(
     time: time === undefined ? undefined : new Date(time.getTime()),
     headers: headers === input.headers ? { ...headers } : headers,
     payload: payload === null || typeof payload === "string" ? payload : Buffer.from(payload),
-    delayMs: delayMs === undefined || delayMs <= 0 ? undefined : Math.ceil(delayMs),
+    delayMs,
     lifetimeMs: lifetimeMs === undefined ? undefined : Math.max(0, Math.ceil(lifetimeMs)),
   };
 }
@@ -149,10 +161,31 @@ function checkDestination(id: unknown, destination: unknown): void {
   }
 }
 
+/** Returns how long an effect must wait, or `undefined` if it is due now. */
+function delayOf(id: unknown, input: Omit<EffectInput, "id">, clock: Clock | undefined): number | undefined {
+  const { delayMs, notBefore } = input;
+  if (delayMs !== undefined && notBefore !== undefined)
+    throw invalid(id, "Give either delayMs or notBefore, not both.");
+  if (notBefore !== undefined && (!isDate(notBefore) || Number.isNaN(notBefore.getTime())))
+    throw invalid(id, `notBefore must be a valid Date, not ${showValue(notBefore)}.`);
+  const ms = notBefore === undefined ? delayMs : notBefore.getTime() - Date.now() - (clock?.aheadMs ?? 0);
+  if (ms === undefined) return undefined;
+  if (typeof ms === "number" && Math.abs(ms) <= longestDelayMs) return ms > 0 ? Math.ceil(ms) : undefined;
+  throw invalid(
+    id,
+    notBefore === undefined
+      ? `delayMs must be a number of milliseconds, at most 30 years either way, not ${showValue(ms)}. Give a date as notBefore.`
+      : `notBefore must be within 30 years of now, not ${notBefore.toISOString()}. For a time in seconds, give new Date(seconds * 1000).`,
+  );
+}
+
 /** A negative number is a time that has passed, such as a due date less now. */
-function checkMs(id: unknown, field: string, value: number | undefined): void {
+function checkLifetimeMs(id: unknown, value: number | undefined): void {
   if (value === undefined || (typeof value === "number" && value > -Infinity && value <= longestMs)) return;
-  throw invalid(id, `${field} must be a number of milliseconds, at most 100 years, not ${showValue(value)}.`);
+  throw invalid(
+    id,
+    `lifetimeMs must be a number of milliseconds, at most 100 years, not ${showValue(value)}.`,
+  );
 }
 
 const invalid = (id: unknown, why: string, what = "sent"): InboxError =>

@@ -20,7 +20,7 @@ export interface EffectInput {
   readonly type?: string | undefined;
   /**
    * Sent as the CloudEvents attribute `time`. By it, a receiver knows a copy that comes after its id was deleted. Default: when
-   * the effect is requested, plus `delayMs`.
+   * the effect is due.
    */
   readonly time?: Date | undefined;
   /**
@@ -30,10 +30,18 @@ export interface EffectInput {
   /** The tenant that it belongs to, or `""` for none. Default: the message's tenant in a handler's own outbox, and `""` outside handlers. */
   readonly tenant?: string | undefined;
   /**
-   * Wait at least this many milliseconds before sending. Later effects with the same key wait too. A negative delay means now.
+   * Wait at least this many milliseconds before sending. Later effects with the same key wait too, except for a route destination. A
+   * negative delay means now. More than 30 years either way is refused, because that is a wrong unit.
    */
   readonly delayMs?: number | undefined;
-  /** Do not send the effect later than this many milliseconds after the request. It includes `delayMs`, so it must be longer. Default: no limit. */
+  /**
+   * Do not send the effect before this time. It works as `delayMs` does, so give only one of them. A time in the past means now.
+   *
+   * @remarks
+   * The clock of your process turns the date into a delay. In a test, that is `kit.now()`.
+   */
+  readonly notBefore?: Date | undefined;
+  /** Do not send the effect later than this many milliseconds after the request. It includes the delay, so it must be longer. Default: no limit. */
   readonly lifetimeMs?: number | undefined;
 }
 
