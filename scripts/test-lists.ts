@@ -65,6 +65,9 @@ export const eachPush: Readonly<Record<"guards" | "wider", readonly string[]>> =
     "consumer/one-watch.",
     "operate/replay/decisions.",
     "system/failover/logs.",
+    // Route destinations and failure routes.
+    "consumer/route-destinations.",
+    "consumer/failure-routes.",
     // Each form of the console, in Chromium.
     "console/forms.",
     // The second Kafka client, and the usual setup of each other broker.

@@ -23,7 +23,8 @@ const retryable = {
   "deliver-again": "A call has neither applied nor stored a message. Do not acknowledge it. See the cause.",
   "handler-failed": "The handler threw an error, and was rolled back. The code is stored with the attempt.",
   "handler-timeout": "The handler took longer than handlerTimeoutMs. Its changes were rolled back.",
-  "handler-deferred": "The handler returned retryIn(…).",
+  "handler-deferred":
+    "The handler returned retryIn(…), or a message from a route destination waits for an earlier one.",
   "webhook-failing":
     "A stored webhook has used up its attempts, or fails while later webhooks with its key work. The inbox retries it for three days, as its sender would have done. Then it goes to quarantine.",
   "consumer-failing":

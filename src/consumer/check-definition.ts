@@ -13,6 +13,7 @@ import {
   madeDestinationRules,
   ownDestinationRules,
   ownReceiverRules,
+  routeDestinationRules,
   routeRules,
   routeWebhookRules,
   type AnyRoute,
@@ -20,6 +21,7 @@ import {
 import type { ConsumerDefinition } from "./definition.ts";
 import type { DestinationDefinition, MadeDestination, OwnDestination } from "./destination-definition.ts";
 import { historyWindow } from "./history-window.ts";
+import { checkRouteNames, isRouteDestination } from "./own-routes.ts";
 import type { Webhook } from "./route-definition.ts";
 import { refuseSharedTypes } from "./shared-types.ts";
 
@@ -49,6 +51,7 @@ export function checkDefinition(definition: ConsumerDefinition): void {
   checkEach("routes", routes, checkRoute);
   checkEach("routes", routes, (_, { history }) => void historyWindow(history, definition.retention));
   checkEach("destinations", destinations, checkDestination);
+  checkEach("destinations", destinations, (_, destination) => checkRouteNames(definition, destination));
   checkEach("routes", routes, (_, { deadLetters }) => void readDeadLetters(deadLetters, destinations));
   refuseShared("name", routes, (own, { formerNames = [] }) => [own, ...formerNames].map(storedName));
   refuseShared("path", routes, (own, { webhook }) => (webhook === undefined ? [] : [pathOf(own, webhook)]));
@@ -126,10 +129,11 @@ function checkWebhook({ format, handler }: AnyRoute, webhook: Webhook): void {
 
 function checkDestination(_name: string, destination: DestinationDefinition): void {
   if (typeof destination === "function") return;
+  if (isRouteDestination(destination)) return checkOptions("", destination, routeDestinationRules);
   const { via, deliver } = (destination ?? {}) as Partial<OwnDestination & MadeDestination>;
   if (typeof (via ?? deliver) !== "function")
     throw invalidOption(
-      "A destination needs the function deliver, or via: () => httpDestination({ url }) or the like.",
+      "A destination needs the function deliver, or via: () => httpDestination({ url }) or the like, or the name of a route.",
     );
   const rules = via === undefined ? ownDestinationRules : madeDestinationRules;
   try {

@@ -7,24 +7,25 @@ import { clockOf } from "../outbox/clock.ts";
 import { showValue } from "../util/show-value.ts";
 import type { RelayOptions } from "../relay/create-relay.ts";
 import type { Destination } from "../relay/destination.ts";
-import { acceptanceOf, issuesOf } from "./accepted-body.ts";
+import { routeDestination } from "../relay/route-destination.ts";
+import { acceptanceOf, issuesOf, jsonIn } from "./accepted-body.ts";
 import { named } from "./check-definition.ts";
 import type { ConsumerDefinition } from "./definition.ts";
 import type { DestinationDefinition } from "./destination-definition.ts";
 import { onlyFitting } from "./fitting-bodies.ts";
+import { isRouteDestination, issuesOnRoute, ownRoute } from "./own-routes.ts";
 import type { Setup } from "./setup.ts";
 
 type Destinations = RelayOptions["destinations"];
 
 /** Makes the destinations for a relay. Throws `invalid-option`. */
-export async function openDestinations(
-  { destinations = {} }: ConsumerDefinition,
-  setup: Setup,
-): Promise<Destinations> {
+export async function openDestinations(definition: ConsumerDefinition, setup: Setup): Promise<Destinations> {
   const made: Record<string, Destinations[string]> = {};
-  for (const [name, one] of Object.entries(destinations)) {
+  for (const [name, one] of Object.entries(definition.destinations ?? {})) {
     try {
-      made[name] = await destinationOf(one, setup);
+      made[name] = isRouteDestination(one)
+        ? routeDestination(ownRoute(definition, one.route))
+        : await destinationOf(one, setup);
     } catch (error) {
       throw named(`destinations.${name}`, error);
     }
@@ -57,7 +58,16 @@ export function effectCheck(definition: ConsumerDefinition): EffectCheck {
     body(effect, json) {
       const name = effect.destination;
       destination(name);
-      const schema = (destinations[name] as { readonly validate?: StandardSchemaV1 }).validate;
+      const declared = destinations[name];
+      if (isRouteDestination(declared)) {
+        const found = issuesOnRoute(definition, declared.route, effect);
+        if (!found) return { ...effect, mayBePassed: true };
+        const issues = describeIssues(found, jsonIn(effect.payload)).join("; ");
+        throw invalidEffect(
+          `As JSON, the body of an effect does not fit the schema of the route ${declared.route}: ${issues}`,
+        );
+      }
+      const schema = (declared as { readonly validate?: StandardSchemaV1 }).validate;
       if (!schema) return effect;
       const found = issuesOf(schema, name, json);
       if (!found) return { ...effect, origin: acceptanceOf(schema, effect) };

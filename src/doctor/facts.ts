@@ -14,6 +14,7 @@ import {
 } from "../store/doctor/server-facts.ts";
 import { listStrays } from "../store/doctor/strays.ts";
 import { tableFaults } from "../store/doctor/table-faults.ts";
+import { waitsForEarlier } from "../store/doctor/waits-for-earlier.ts";
 import { listUnserved } from "../store/effects/producers.ts";
 import { destinationHistories } from "../store/history/destination-history.ts";
 import { listPausedParts } from "../store/queue/part-pauses.ts";
@@ -65,6 +66,8 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     queues,
     strays: await rowsOf((from) => listStrays(from, queues)),
     stuck: await rowsOf((from) => findStuck(from, stuckAfterMs)),
+    stuckAfterMs,
+    waitsForEarlier: await rowsOf(waitsForEarlier),
     unserved: await rowsOf(listUnserved),
     missingKeys: await rowsOf(missingKeys),
     missingTypes: await rowsOf(missingTypes),

@@ -116,6 +116,38 @@ export const workChecks = {
       fix: "Decide about the first messages. This shows what waits behind them:",
       commands: ["inbox waiting --state behind"],
     })),
+
+  /** A message from a route destination or for a `failureRoute` waits for an earlier one that is in quarantine, is paused, or stays for a minute. */
+  "earlier-message-waits": ({ waitsForEarlier, pausedParts, stuckAfterMs }) =>
+    ifAny(
+      waitsForEarlier.flatMap((one): readonly Part[] => {
+        const isPaused = pausedParts.some(
+          ({ consumer, route }) => consumer === one.consumer && route === one.route,
+        );
+        const isLong = one.state === "scheduled" && one.forMs > stuckAfterMs;
+        const why =
+          one.state === "quarantined"
+            ? "in quarantine"
+            : isPaused
+              ? "paused"
+              : isLong && "waiting for another attempt";
+        if (why === false) return [];
+        const { name, details } = countedPart(one, one.count);
+        const first = `${showValue(one.messageId)}, which is ${why}`;
+        return [
+          {
+            name: `${name} behind the route ${one.route ?? one.source}`,
+            details: `${details}, first behind ${first}`,
+          },
+        ];
+      }),
+      (list) => ({
+        problem: `Messages that have fallen due wait for earlier ones with their key: ${list}.`,
+        why: "Their handlers read the current state, which the earlier messages may still change.",
+        fix: "They go on by themselves when the earlier messages are applied or discarded. Resume a paused route, and see what has failed:",
+        commands: ["inbox waiting --state scheduled", "inbox quarantine list --groups"],
+      }),
+    ),
 } satisfies Record<string, Check>;
 
 function pauseProblem(pauses: readonly PausedPart[], why: string): Problem | undefined {

@@ -15,27 +15,31 @@ export interface Conclusion extends Verdict {
 
 /** Adds the event to a verdict that ends its effect. */
 export function withEnd(destination: string, taken: TakenMessage, verdict: Verdict): Conclusion {
-  if (verdict.action === "schedule" || !listened("effect-ended")) return verdict;
-  const { id, tenant, producer } = taken;
   const isSent = verdict.outcome === "sent";
+  if (verdict.action === "schedule" || (isSent && !listened("effect-ended"))) return verdict;
+  const { id, tenant, producer, key } = taken;
   const outcome = verdict.action === "quarantine" ? "quarantined" : isSent ? "sent" : "expired";
   const isResend = taken.source === resendSource;
   const isUnclear =
     taken.mayHaveArrived === true || verdict.outcome === "ambiguous" || verdict.code === "crashed";
   const mayHaveArrived = isSent || isResend || isUnclear;
   const { status } = verdict;
-  const end = { destination, id, tenant, producer, outcome, mayHaveArrived, isResend } as const;
+  const end = {
+    destination,
+    id,
+    tenant,
+    producer,
+    ...(key !== undefined && { key }),
+    outcome,
+    mayHaveArrived,
+    isResend,
+  } as const;
   if (status !== undefined) return { ...verdict, end: { ...end, status } };
   return { ...verdict, end, triedAs: !isSent && taken.lastCode !== undefined ? taken.digest : undefined };
 }
 
-/** Publishes the events of verdicts that have committed. `gone`: the positions for which nothing was written. `store` has the statuses of earlier attempts. Never rejects. */
-export async function publishEnds(
-  verdicts: readonly Conclusion[],
-  gone: readonly string[],
-  store?: StoreCore,
-): Promise<void> {
-  if (!listened("effect-ended")) return;
+/** Returns the verdicts that were written. `gone`: the positions for which nothing was. */
+export function writtenOf(verdicts: readonly Conclusion[], gone: readonly string[]): readonly Conclusion[] {
   // A relay that has lost a lease may take the effect again. Only the verdict under the later lease is written.
   const written = new Map<string, Conclusion>();
   for (const verdict of verdicts) {
@@ -44,11 +48,22 @@ export async function publishEnds(
       written.set(verdict.position, verdict);
   }
   for (const position of gone) written.delete(position);
-  const tried = [...written.values()].flatMap(({ triedAs }) => triedAs ?? []);
+  return [...written.values()];
+}
+
+/** Publishes the events of verdicts that have committed. `store` has the statuses of earlier attempts. Never rejects. */
+export async function publishEnds(
+  verdicts: readonly Conclusion[],
+  gone: readonly string[],
+  store?: StoreCore,
+): Promise<void> {
+  if (!listened("effect-ended")) return;
+  const written = writtenOf(verdicts, gone);
+  const tried = written.flatMap(({ triedAs }) => triedAs ?? []);
   // The event matters more than its status.
   const statuses =
     tried.length === 0 || store === undefined ? undefined : await lastStatuses(store, tried).catch(ignore);
-  for (const { end, triedAs = "" } of written.values()) {
+  for (const { end, triedAs = "" } of written) {
     const status = statuses?.get(triedAs);
     if (end !== undefined) publish("effect-ended", status === undefined ? end : { ...end, status });
   }

@@ -15,7 +15,9 @@ import { warnOfUnencrypted } from "./unencrypted.ts";
 import { givenUp, tooLate } from "./verdict.ts";
 
 export interface EffectTakerParts
-  extends Omit<SenderParts, "gate">, Pick<EffectsInHandParts, "slots" | "pause" | "settler" | "record"> {
+  extends
+    Omit<SenderParts, "gate" | "stores">,
+    Pick<EffectsInHandParts, "slots" | "pause" | "settler" | "record"> {
   readonly context: RelayContext;
   readonly retries: RetryGate;
   readonly sender: Sender;

@@ -1,7 +1,12 @@
 import { InboxError, isConnectFailure, isConnectionLost } from "../errors.ts";
 import { checkConsumer, checkName, refuseInvisible } from "../message/check-name.ts";
-import { computeFingerprint, fingerprintMode, type FingerprintOptions } from "../message/fingerprint.ts";
-import { createIdentityDigest } from "../message/identity.ts";
+import {
+  computeFingerprint,
+  fingerprintMode,
+  type FingerprintMode,
+  type FingerprintOptions,
+} from "../message/fingerprint.ts";
+import { identityDigest } from "../message/identity.ts";
 import { sentAt } from "../message/sent-at.ts";
 import { checkStore } from "../store/check-store.ts";
 import type { NotNew } from "../store/ledger/claim.ts";
@@ -54,28 +59,12 @@ export function inboxDestination(options: InboxDestinationOptions): Destination 
   const { store, consumer, route } = options;
   const { lockTimeoutMs } = tuned(options, limits);
   const mode = fingerprintMode(options.fingerprint);
-  const digestOf = createIdentityDigest(consumer);
-
-  const messageOf = (effect: Effect): StoredMessage => ({
-    digest: digestOf(effect),
-    source: route,
-    tenant: effect.tenant,
-    producer: effect.producer,
-    id: effect.id,
-    fingerprint: computeFingerprint(mode, effect.payload),
-    sentAt: sentAt(effect.time),
-    key: effect.key,
-    type: effect.type,
-    time: effect.time,
-    headers: effect.headers,
-    payload: effect.payload,
-  });
 
   return {
     ...repeatableAnyTime(options),
     open: () => openSlots(store, [consumer]),
     async deliverBatch(effects): Promise<readonly Answer[]> {
-      const messages = effects.map(messageOf);
+      const messages = effects.map((effect) => messageOf(effect, { consumer, route, mode }));
       try {
         if (!store.sealer.seals && (await encrypts(store, consumer))) throw lacksKeys;
         const notNew = await accept(store, { consumer, handlerVersion: "1" }, lockTimeoutMs, messages);
@@ -90,6 +79,31 @@ export function inboxDestination(options: InboxDestinationOptions): Destination 
     },
   };
 }
+
+/** The parts of an effect that make a message. */
+export type EffectContent = Pick<
+  Effect,
+  "destination" | "tenant" | "producer" | "id" | "key" | "type" | "time" | "headers" | "payload"
+>;
+
+/** Returns the message that an effect becomes in a consumer. */
+export const messageOf = (
+  effect: EffectContent,
+  to: Pick<InboxDestinationOptions, "consumer" | "route"> & { readonly mode: FingerprintMode },
+): StoredMessage => ({
+  digest: identityDigest(to.consumer, effect),
+  source: to.route,
+  tenant: effect.tenant,
+  producer: effect.producer,
+  id: effect.id,
+  fingerprint: computeFingerprint(to.mode, effect.payload),
+  sentAt: sentAt(effect.time),
+  key: effect.key,
+  type: effect.type,
+  time: effect.time,
+  headers: effect.headers,
+  payload: effect.payload,
+});
 
 function answerOf(message: StoredMessage, known: NotNew | undefined): Answer {
   if (known === undefined) return sent();

@@ -4,6 +4,7 @@ import type { Store } from "../store/store.ts";
 import type { RelayLimits } from "./limits.ts";
 import type { AskedPause } from "./pause.ts";
 import type { PollPace } from "./poll-pace.ts";
+import type { OwnRoute } from "./route-destination.ts";
 import type { StoreWatch } from "./store-watch.ts";
 
 /** What the destinations of one relay share. */
@@ -13,6 +14,8 @@ export interface RelayContext {
   readonly producer: string;
   /** Where rate limits are counted: with many schemas the home schema, and otherwise `store`. */
   readonly home: Store;
+  /** By destination: the route that gets a message for each effect that ends unsent. */
+  readonly failureRoutes?: ReadonlyMap<string, OwnRoute> | undefined;
   readonly guard: CrashGuard;
   readonly watch: StoreWatch;
   readonly pace: PollPace;

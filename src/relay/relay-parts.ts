@@ -41,7 +41,7 @@ export function relayParts(
   const { workerLeaseMs: leaseMs = 10_000, stopTimeoutMs = 10_000, maxCrashes = 3 } = options;
   const names = Object.keys(options.destinations);
   const log = createLog(options.logger, store.sealer.seals);
-  const { producer } = options;
+  const { producer, failureRoutes } = options;
   const queues = names.map((name) => ownQueue(name, producer));
   const watch = new StoreWatch(store, log, names.map(destinationQueue));
   const alarm = alarmFrom(store, options.onProblem, log);
@@ -58,7 +58,19 @@ export function relayParts(
     onError: watch.failed,
   });
   const home = isSchemaStores(options.store) ? options.store.home : store;
-  const context: RelayContext = { store, producer, home, guard, watch, pace, leaseMs, limits, log, asked };
+  const context: RelayContext = {
+    store,
+    producer,
+    home,
+    failureRoutes,
+    guard,
+    watch,
+    pace,
+    leaseMs,
+    limits,
+    log,
+    asked,
+  };
   const workers = names.map(
     (name) => new DestinationWorker(destinationSettings(name, options.destinations[name]!), context),
   );

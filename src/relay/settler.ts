@@ -2,9 +2,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { causes, codeOf } from "../errors.ts";
 import { publish } from "../observe/events.ts";
 import type { SlotLeases } from "../queue/slot-leases.ts";
-import { settle, type Verdict } from "../store/effects/settle.ts";
-import type { Lease } from "../store/queue/stored-message.ts";
-import { publishEnds, type Conclusion } from "./effect-end.ts";
+import { settle, type SettleRequest, type Verdict } from "../store/effects/settle.ts";
+import type { Lease, StoredMessage } from "../store/queue/stored-message.ts";
+import { publishEnds, writtenOf, type Conclusion } from "./effect-end.ts";
+import { endMessage } from "./ended-effect.ts";
 import type { RelayContext } from "./relay-context.ts";
 
 export interface SettlerParts {
@@ -94,7 +95,8 @@ export class Settler {
   /** Writes verdicts. If the server cannot read their details, it writes them without. */
   async #settle(verdicts: readonly Conclusion[], done: readonly Lease[]): Promise<void> {
     const { context, destination, slots } = this.#parts;
-    const request = { destination, verdicts, done };
+    const reports = this.#reportsOf(verdicts);
+    const request = { destination, verdicts, done, reports };
     const gone = await settle(context.store, request).catch((error: unknown) => {
       if (!isUnreadable(error)) throw error;
       const text = `Details of answers were not stored: ${context.log.textOf(error)}`;
@@ -106,7 +108,20 @@ export class Settler {
     publish("relay-settled", { destination, size: verdicts.length, gone: gone.length });
     await publishEnds(verdicts, gone, context.store);
   }
+
+  /** The messages for the destination's `failureRoute`, if any effect ends unsent. */
+  #reportsOf(verdicts: readonly Conclusion[]): SettleRequest["reports"] {
+    const route = this.#parts.context.failureRoutes?.get(this.#parts.destination);
+    if (route === undefined || !verdicts.some(endsUnsent)) return undefined;
+    const messages = (gone: readonly string[]): readonly StoredMessage[] =>
+      writtenOf(verdicts, gone)
+        .filter(endsUnsent)
+        .map(({ end }) => endMessage(route, end!));
+    return { consumer: route.consumer, messages };
+  }
 }
+
+const endsUnsent = ({ end }: Conclusion): boolean => end !== undefined && end.outcome !== "sent";
 
 /** SQLSTATE class 22: a value is wrong, so the same statement would fail forever. */
 const isUnreadable = (error: unknown): boolean =>

@@ -198,6 +198,11 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
     await putMany(pool, 3, 1);
     return { also: ["quarantine-open"] };
   },
+  "earlier-message-waits": async ({ pool }) => {
+    await putMany(pool, 3, 1);
+    await pool.query("update waiting set producer = '>remind@shop' where state = 'behind'");
+    return { also: ["quarantine-open", "keys-blocked"] };
+  },
   "ids-changing": count("ids-changing"),
   "duplicates-stopped": count("duplicates-stopped"),
   "ids-from-payload": count("ids-from-payload"),

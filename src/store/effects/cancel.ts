@@ -7,7 +7,7 @@ import { inSchema } from "../in-schema.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { unclearAnswer } from "../stated-answer.ts";
 import type { NamedEffect } from "./effect-results.ts";
-import type { NewEffect } from "./effect.ts";
+import { signedDelay, type NewEffect } from "./effect.ts";
 
 /**
  * What a cancellation found. No relay takes the effect after the commit, whatever the answer.
@@ -71,10 +71,10 @@ export async function cancelEffect(tx: ChangeIn, effect: EffectAddress): Promise
 /** Replaces the effect with this digest. Throws `invalid-effect` if that has another key. */
 export async function replaceEffect(tx: ChangeIn, effect: NewEffect & EffectAddress): Promise<ReplaceAnswer> {
   const { schema, sealer } = tx.store;
-  const { destination, digest, id, key, type, time, fingerprint, delayMs, lifetimeMs } = effect;
+  const { destination, digest, id, key, type, time, fingerprint, lifetimeMs } = effect;
   const body = await sealer.seal({ consumer: destinationQueue(destination), digest }, effect);
   const what = [key, type, time?.toISOString(), body.headers, bodyArray([body.payload]), body.keyId];
-  const when = [delayMs?.toString(), lifetimeMs?.toString()];
+  const when = [signedDelay(effect)?.toString(), lifetimeMs?.toString()];
   const cause = [tx.cause?.shared, tx.cause?.own];
   const values = [...what, fingerprint, ...when, ...cause].map((value) => value ?? null);
   const { rows } = await tx.query(inSchema(replaceSql, schema), [...addressValues(tx, effect), ...values]);

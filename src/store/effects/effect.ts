@@ -16,6 +16,8 @@ export interface AskedEffect {
   readonly origin?: string | undefined;
   /** How long to wait before sending it, in milliseconds by the database's clock. */
   readonly delayMs: number | undefined;
+  /** Whether later effects with its key may pass it during that wait. */
+  readonly mayBePassed?: boolean | undefined;
   /** After how many milliseconds it is too late to send it. */
   readonly lifetimeMs: number | undefined;
 }
@@ -30,3 +32,7 @@ export interface NewEffect extends AskedEffect {
   /** Whether storing it fails, as for a conflict, if its id was cancelled. */
   readonly refusesCancelled?: boolean | undefined;
 }
+
+/** An effect's delay as the SQL functions take it: with a minus sign if it may be passed. */
+export const signedDelay = ({ delayMs, mayBePassed }: AskedEffect): number | undefined =>
+  delayMs !== undefined && mayBePassed === true ? -delayMs : delayMs;

@@ -17,7 +17,7 @@ import { destinationQueue } from "../queue/queue-name.ts";
 import { exceptionList, stated } from "../stated-answer.ts";
 import type { Statement } from "../statement.ts";
 import { gateOf, type EffectGate } from "./effect-gate.ts";
-import type { NewEffect } from "./effect.ts";
+import { signedDelay, type NewEffect } from "./effect.ts";
 import { noteRequests } from "./requests.ts";
 
 /** A whole batch in one call, by `effect_pkey`. A function for the same reasons as the claim. */
@@ -96,10 +96,10 @@ export async function sendStatement(
   const notCancelled = hexArray(effects.filter((one) => one.refusesCancelled).map(({ digest }) => digest));
   if (effects.length === 1) {
     const effect = effects[0]!;
-    const { digest, tenant, producer, id, key, type, time, delayMs, lifetimeMs } = effect;
+    const { digest, tenant, producer, id, key, type, time, lifetimeMs } = effect;
     const queue = destinationQueue(effect.destination);
     const { headers, payload, keyId } = await sealer.seal({ consumer: queue, digest }, effect);
-    const [delay, lifetime] = [delayMs, lifetimeMs].map((ms) =>
+    const [delay, lifetime] = [signedDelay(effect), lifetimeMs].map((ms) =>
       ms === undefined ? ms : String(Math.round(ms)),
     );
     const names = [proof, queue, digest, tenant, producer, id, key, type, time?.toISOString()];
@@ -137,7 +137,7 @@ export async function sendStatement(
       bodyArray(bodies.map(({ payload }) => payload)),
       nullableTextArray(bodies.map(({ keyId }) => keyId)),
       byteaArray(effects.map(fingerprintsOf)),
-      nullableNumberArray(effects.map(({ delayMs }) => delayMs)),
+      nullableNumberArray(effects.map(signedDelay)),
       nullableNumberArray(effects.map(({ lifetimeMs }) => lifetimeMs)),
       strict,
       notCancelled,

@@ -1,14 +1,14 @@
 import { onlyValue, query, type StoreCore } from "../connection.ts";
 import { ownSlots, parkedTenant } from "../effects/producers.ts";
+import { awaitsEarlier } from "./earlier-messages.ts";
 import { sourcesParameter, type Sources } from "./routes.ts";
 
 /** The last block of positions: what is stored from now on is in a later one. */
 const lastPositionSql = `
 select case when is_called then last_value + 1023 else 0 end::text as position from inbox.position`;
 
-/** A webhook that has used up its attempts is retried for days, so nobody waits for its next attempt. */
-const isAwaited =
-  "(w.last_code is distinct from 'webhook-failing' or w.state = 'ready' or w.due_at <= statement_timestamp())";
+/** A webhook that has used up its attempts is retried for days, so nobody waits for its next attempt. An earlier message may take as long. */
+const isAwaited = `((w.last_code = 'webhook-failing' or ${awaitsEarlier}) is not true or w.state = 'ready' or w.due_at <= statement_timestamp())`;
 
 /**
  * Up to a position, or anywhere. A probe of `waiting_ready` for each slot, of `waiting_scheduled`, of

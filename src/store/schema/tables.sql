@@ -210,7 +210,8 @@ create table inbox.waiting (
   failed_deliveries  integer,
   -- The state of a stored webhook that later ones may overtake: overtaken, isolated or unordered. Read it with webhook_state.
   overtaken_as       text collate "C",
-  -- Equals due_at while a relay has put the effect off without an attempt, as for a recipient that is paused.
+  -- Equals due_at while a relay has put the effect off without an attempt, as for a recipient that is paused. For a message from
+  -- the consumer's own outbox: while it waits for an earlier message with its key.
   put_off_until      timestamptz,
   -- The HTTP status that the sender of this webhook gets until it is applied, because a 2xx would mislead it.
   refused_with       smallint,
@@ -231,6 +232,8 @@ create index waiting_tenant on inbox.waiting (queue, slot, tenant, coalesce(due_
   where state in ('ready', 'scheduled') and starts_with(queue, '>');
 create index waiting_key on inbox.waiting (queue, message_key, tenant, (position + 0))
  where state in ('ready', 'scheduled') and message_key is not null and not starts_with(queue, '>');
+create index waiting_aside on inbox.waiting (queue, message_key, tenant, (position + 0))
+ where (state = 'quarantined' or due_at = put_off_until) and not starts_with(queue, '>');
 
 -- The 64 slots of each consumer, and of each producer at a destination. All messages with the same key are in one slot, and one
 -- worker at a time leases a slot.

@@ -1,6 +1,6 @@
 -- Gives an effect that has never arrived another body and time, in the current transaction. It keeps its place among the effects
 -- of its key. The table effect keeps the first fingerprint, so a copy of the first request changes nothing. cause and own_cause:
--- see waiting.replaced_for.
+-- see waiting.replaced_for. delay: as for send.
 create or replace function inbox.replace_effect(
   proof text, queue_name text, identity uuid, bundled_id text, new_key text, new_type text, new_time text, new_headers text,
   new_payload bytea, new_key_id text, new_fingerprint bytea, delay bigint, lifetime bigint, cause uuid, own_cause uuid
@@ -49,14 +49,15 @@ begin
     perform inbox.close_entry(effect.position, 'retry', 'The effect was replaced.');
   end if;
   now_at := clock_timestamp();
-  due := now_at + coalesce(delay, 0) * interval '1 millisecond';
+  due := now_at + coalesce(abs(delay), 0) * interval '1 millisecond';
   expires := now_at + lifetime * interval '1 millisecond';
   new_time := coalesce(new_time, inbox.iso_time(due));
   -- Scheduled even without a delay: the marks of its slot may have passed its position.
   update inbox.waiting w
-     set state = 'scheduled', due_at = due, expires_at = expires, holds_key = w.message_key is not null, attempts = 0,
-         deferrals = 0, last_failed_at = null, last_code = null, last_error = null, message_type = new_type,
-         message_time = new_time, headers = new_headers, payload = new_payload, payload_key_id = new_key_id,
+     set state = 'scheduled', due_at = due, expires_at = expires, attempts = 0,
+         holds_key = w.message_key is not null and (delay < 0) is not true, deferrals = 0, last_failed_at = null,
+         last_code = null, last_error = null, message_type = new_type, message_time = new_time,
+         headers = new_headers, payload = new_payload, payload_key_id = new_key_id,
          fingerprint = new_fingerprint, replaced_for = effect.replaced_for
    where w.position = effect.position;
   -- None of them has arrived. They would count against retry.maxElapsedMs of the new body.

@@ -1,6 +1,6 @@
 -- Requests effects in the current transaction. Null: all of them are new. Otherwise a JSON array with digest and fingerprint of
 -- those that were requested before. proof: the transaction_timestamp() that the caller saw in its transaction. strict: another
--- payload under the same id is an error.
+-- payload under the same id is an error. delays: with a minus sign, later effects of the key do not wait for this one.
 create or replace function inbox.send(
   proof text, queues text[], digests uuid[], tenants text[], producers text[], ids text[], keys text[], types text[],
   times text[], header_texts text[], payloads bytea[], key_ids text[], fingerprints bytea[], delays bigint[], lifetimes bigint[],
@@ -39,10 +39,10 @@ begin
       (position, queue, slot, state, holds_key, due_at, expires_at, digest, tenant, producer, message_id, message_key,
        message_type, message_time, headers, payload, payload_key_id)
     select inbox.position_in(blocks, e.n), e.queue, (firsts -> (e.queue || chr(1) || e.producer))::smallint + inbox.slot_of(e.key, e.digest),
-           case when e.delay is null then 'ready' else 'scheduled' end, e.delay is not null and e.key is not null,
-           requested_at + e.delay * interval '1 millisecond', requested_at + e.lifetime * interval '1 millisecond',
+           case when e.delay is null then 'ready' else 'scheduled' end, e.delay is not null and e.delay >= 0 and e.key is not null,
+           requested_at + abs(e.delay) * interval '1 millisecond', requested_at + e.lifetime * interval '1 millisecond',
            e.digest, e.tenant, e.producer, e.id, e.key, e.type,
-           coalesce(e.time, inbox.iso_time(requested_at + coalesce(e.delay, 0) * interval '1 millisecond')),
+           coalesce(e.time, inbox.iso_time(requested_at + coalesce(abs(e.delay), 0) * interval '1 millisecond')),
            e.headers, e.payload, e.key_id
       from unnest(queues, digests, tenants, producers, ids, keys, types, times, header_texts, payloads, key_ids, delays,
                   lifetimes) with ordinality

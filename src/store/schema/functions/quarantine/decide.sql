@@ -30,6 +30,7 @@ begin
       perform inbox.keep_effects(positions, array_fill('discarded'::text, array[cardinality(positions)]), who, false);
     end if;
     update inbox.waiting w set state = 'discarded', holds_key = false where w.position = any (positions);
+    perform inbox.end_waits(array(select array[w.queue, w.tenant, w.message_key] from inbox.waiting w where w.position = any (positions)));
   else
     -- Nobody applies or repairs one of these messages until this transaction ends.
     perform from inbox.message m

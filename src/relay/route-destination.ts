@@ -1,0 +1,60 @@
+import { ignore, InboxError } from "../errors.ts";
+import { noRequest, requestHeader } from "../message/stored-webhook.ts";
+import { detourName } from "../store/many-schemas/detour-name.ts";
+import { outboxProducer } from "../store/queue/earlier-messages.ts";
+import { hint } from "../store/queue/hints.ts";
+import { waits } from "../store/queue/waits.ts";
+import type { Store } from "../store/store.ts";
+import { again } from "./answer.ts";
+import { repeatableAnyTime } from "./destination-rules.ts";
+import type { DeliveryContext, Destination } from "./destination.ts";
+import { inboxDestination, type EffectContent } from "./inbox-destination.ts";
+
+/** A route of the consumer that a relay belongs to. */
+export interface OwnRoute {
+  readonly consumer: string;
+  /** The name under which its messages are stored. */
+  readonly storesAs: string;
+  readonly takesWebhooks: boolean;
+}
+
+/** Names the stores in a destination's context: that of the effects, and that of the home schema. */
+export const ownStores: unique symbol = Symbol("own stores");
+
+/** The context that a relay gives to a destination. */
+export interface ContextWithStores extends DeliveryContext {
+  readonly [ownStores]: { readonly store: Store; readonly home: Store };
+}
+
+/** Gives an effect the producer and the headers that its message has on a route of its own consumer. */
+export const forOwnRoute = <Content extends EffectContent>(route: OwnRoute, effect: Content): Content => ({
+  ...effect,
+  producer: outboxProducer(effect.destination, effect.producer),
+  headers: route.takesWebhooks ? { ...effect.headers, [requestHeader]: noRequest } : effect.headers,
+});
+
+/** A route of the relay's own consumer as a destination. Each effect becomes a message in the schema that has the effect. */
+export function routeDestination(route: OwnRoute): Destination {
+  const { consumer, storesAs } = route;
+  return {
+    ...repeatableAnyTime({}),
+    async deliverBatch(effects, context) {
+      const { store, home } = (context as ContextWithStores)[ownStores];
+      // Those messages get later positions when they arrive in the schema, so the new ones would not wait for them.
+      if (store.schema !== home.schema && (await waits(home, detourName(consumer, store.schema))))
+        return effects.map(() => again(inDetour, { fault: "destination", ambiguous: false }));
+      const messages = effects.map((effect) => forOwnRoute(route, effect));
+      const answers = await inboxDestination({ store, consumer, route: storesAs }).deliverBatch!(
+        messages,
+        context,
+      );
+      await hint(store, consumer).catch(ignore);
+      return answers;
+    },
+  };
+}
+
+const inDetour = new InboxError(
+  "store-unavailable",
+  "Messages that were kept while this schema was unavailable go first.",
+);

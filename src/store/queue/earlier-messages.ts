@@ -1,0 +1,58 @@
+// A message from its consumer's own outbox reads the current state, so it waits until no earlier message with its tenant and key is stored.
+// It holds no key meanwhile, because an earlier webhook may need a later one.
+import { numberArray, textArray } from "../array.ts";
+import { queryByIndex, queryWithoutSort, type StoreCore } from "../connection.ts";
+
+/** The producer of the messages that a destination's effects become. It is part of their identity. */
+export const outboxProducer = (destination: string, producer: string): string =>
+  `>${destination}@${producer}`;
+
+/** Whether a message has an `outboxProducer`. */
+export const isFromOutbox = ({ producer }: { readonly producer: string }): boolean =>
+  producer.startsWith(">");
+
+/** Whether a row `w` is put off because of an earlier message. It may be null. */
+export const awaitsEarlier = "(w.due_at = w.put_off_until and not starts_with(w.queue, '>'))";
+
+const ofKey = `select o.position, o.state, o.source, o.message_id from inbox.waiting o
+    where o.queue = w.queue and o.message_key = w.message_key and not starts_with(o.queue, '>')`;
+
+/** The first message with the key of the row `w`, in each group of states. By `waiting_key`, `waiting_aside` and `waiting_line`. */
+export const firstOfKey = (condition: string): string => `
+  (${ofKey} and o.tenant = w.tenant and o.state in ('ready', 'scheduled') and o.position + 0 < w.position and ${condition}
+    order by o.position + 0 limit 1)
+  union all
+  (${ofKey} and o.tenant = w.tenant and o.state = 'quarantined' and o.position + 0 < w.position order by o.position + 0 limit 1)
+  union all
+  (${ofKey} and o.holds_key and o.tenant >= w.tenant and (o.tenant, o.position) < (w.tenant, w.position) and ${condition}
+    order by o.tenant, o.position limit 1)`;
+
+/** Each wait is twice as long as the last one. */
+const blockedSql = `
+select w.position::text as "position",
+       (statement_timestamp() + least(interval '1 minute', greatest(interval '100 ms', 2 * (w.put_off_until - w.last_failed_at))))::text as due
+  from inbox.waiting w
+ where w.position = any ($1::text::bigint[])
+   and exists (select from (${firstOfKey("o.position <> all ($2::text::bigint[])")}) e offset 0)`;
+
+/** By primary key. With this code, it does not count as failing, and no webhook waits for it. */
+const putOffSql = `
+update inbox.waiting w
+   set state = 'scheduled', due_at = v.due, put_off_until = v.due, holds_key = false, last_failed_at = statement_timestamp(),
+       last_code = 'handler-deferred', last_error = 'It waits for an earlier message with its key.'
+  from (select * from unnest($1::text::bigint[], $2::text::timestamptz[]) offset 0) as v (position, due)
+ where w.position = any (array[v.position]) and w.state || '' in ('ready', 'scheduled')`;
+
+/** Puts off those of these messages that have an earlier one with their key, apart from those in `hand`. Resolves with their positions. */
+export async function putOffBehindEarlier(
+  store: StoreCore,
+  positions: readonly string[],
+  hand: readonly string[],
+): Promise<ReadonlySet<string>> {
+  const values = [numberArray(positions), numberArray(hand)];
+  const rows = await queryWithoutSort<{ position: string; due: string }>(store, blockedSql, values);
+  const blocked = rows.map(({ position }) => position);
+  if (blocked.length > 0)
+    await queryByIndex(store, putOffSql, [numberArray(blocked), textArray(rows.map(({ due }) => due))]);
+  return new Set(blocked);
+}

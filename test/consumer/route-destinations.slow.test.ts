@@ -1,0 +1,228 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { z } from "zod";
+import { retryIn, sent, type Message } from "../../src/index.ts";
+import { payloadKeys } from "../history/sending.ts";
+import { until } from "../support/wait.ts";
+import { ann, billing, define } from "./later.ts";
+import { books, quietly } from "./support.ts";
+
+const dayMs = 86_400_000;
+
+describe("a route destination", { concurrency: 4 }, () => {
+  test("the handler gets the effect's id, tenant, key, type and body, once for each destination", async (t) => {
+    const it = await billing(t, { destinations: { again: { route: "remind" } } });
+    await it.start();
+    const effect = { id: "invoice/17", tenant: "acme", key: "k", type: "due", json: { n: 17 }, delayMs: 50 };
+    for (const destination of ["remind", "again", "remind"]) await it.send({ ...effect, destination });
+    await it.booked(2);
+    const seen = it.reminders.map((one) => [one.producer, one.id, one.tenant, one.key, one.type, one.json()]);
+    const rest = ["invoice/17", "acme", "k", "due", { n: 17 }];
+    assert.deepEqual(seen.sort(), [
+      [">again@shop", ...rest],
+      [">remind@shop", ...rest],
+    ]);
+    await until(async () => (await it.count("waiting")) === 0);
+    const target = { destination: "remind", id: "invoice/17", tenant: "acme" };
+    assert.equal(await it.inTransaction((tx) => it.consumer.outbox.cancel(tx, target)), "already-sent");
+  });
+
+  test("until it is due, an effect holds up nothing, and can be replaced and cancelled", async (t) => {
+    const mails: string[] = [];
+    const it = await billing(t, { destinations: { email: ({ id }) => (mails.push(id), sent()) } });
+    const { outbox } = it.consumer;
+    const effect = (id: string, delayMs?: number) => ({
+      destination: "remind",
+      id,
+      key: "k",
+      json: {},
+      delayMs,
+    });
+    await it.inTransaction(async (tx) => {
+      await outbox.sendAll(tx, [effect("late", dayMs), effect("moved", dayMs), effect("sooner", 2 * dayMs)]);
+      assert.equal(await outbox.replace(tx, effect("moved", 3 * dayMs)), "replaced");
+      await outbox.sendAll(tx, [
+        { ...effect("first", dayMs), destination: "email" },
+        { ...effect("second"), destination: "email" },
+      ]);
+    });
+    await it.start();
+    await it.send(effect("soon", 20));
+    await it.booked(1);
+    await it.pay("payments", "1", "k");
+    await it.booked(2);
+    await it.inTransaction(async (tx) => {
+      assert.equal(await outbox.cancel(tx, effect("late")), "cancelled");
+      assert.equal(await outbox.replace(tx, effect("sooner", 20)), "replaced");
+    });
+    assert.deepEqual(await it.booked(3), ["remind: soon", "paid: 1", "remind: sooner"]);
+    assert.equal(
+      await it.count("waiting where message_id = 'moved' and due_at > now() + interval '71 hours'"),
+      1,
+    );
+    assert.deepEqual(mails, []);
+  });
+
+  for (const way of ["hook", "payments"] as const)
+    for (const trouble of ["fails", "quarantine", "paused", "discarded"] as const)
+      test(`it waits for a message from ${way} with the trouble "${trouble}", and other keys and tenants go on`, async (t) => {
+        const it = await billing(t);
+        const part = { consumer: "shop", route: way };
+        if (trouble === "paused") await it.admin.pause(part, ann);
+        else it.faults.set("1", trouble === "fails" ? trouble : "quarantine");
+        await it.start(2);
+        await it.pay(way, "1", "k");
+        if (it.faults.get("1") === "quarantine") await until(() => it.count("quarantine"));
+        await it.send({ id: "a", key: "k", delayMs: 20 });
+        await it.heldBack();
+        await it.send({ id: "b", key: "other" });
+        await it.send({ id: "c", key: "k", tenant: "acme" });
+        assert.deepEqual((await it.booked(2)).sort(), ["remind: b", "remind: c"]);
+        const why =
+          { fails: "waiting for another attempt", paused: "paused" }[trouble as string] ?? "in quarantine";
+        const finding = await until(() => it.finding(trouble === "fails" ? 0 : undefined));
+        assert.match(
+          finding!.problem,
+          new RegExp(`behind the route ${way} \\(1 message, first behind "1", which is ${why}\\)`),
+        );
+
+        // Only the end of the payment can make it due now.
+        await until(async () => {
+          const rest = "now() + interval '1 day'";
+          await it.pool.query(
+            `update inbox.waiting set due_at = ${rest}, put_off_until = ${rest} where due_at = put_off_until and due_at > now()`,
+          );
+          return it.count(
+            "waiting where message_id = 'a' and (state = 'behind' or due_at > now() + interval '1 hour')",
+          );
+        });
+        it.faults.clear();
+        if (trouble === "paused") await it.admin.resume(part, ann);
+        else if (trouble === "quarantine") await it.retryAll();
+        else if (trouble === "discarded") await it.admin.decideMany("discard", {}, { ...ann, expected: 1 });
+        const expected = trouble === "discarded" ? ["remind: a"] : ["paid: 1", "remind: a"];
+        assert.deepEqual((await it.booked(2 + expected.length)).slice(2), expected);
+        assert.equal(await it.finding(0), undefined);
+      });
+
+  test("while it waits for a webhook, a later webhook with the key is applied, also on its own route", async (t) => {
+    const it = await billing(t, {
+      destinations: { remind: { route: "remind" }, recheck: { route: "hook" } },
+    });
+    it.faults.set("1", "quarantine");
+    await it.start();
+    await it.pay("hook", "1", "k");
+    await it.send({ id: "a", key: "k" });
+    await it.heldBack();
+    await it.send({ id: "b", key: "k", destination: "recheck" });
+    await until(() => it.count("waiting where message_id = 'b' and due_at = put_off_until"));
+    await it.pay("hook", "2", "k");
+    assert.deepEqual(await it.booked(1), ["paid: 2"]);
+    it.faults.clear();
+    await it.retryAll();
+    assert.deepEqual(await it.booked(4), ["paid: 2", "paid: 1", "remind: a", "paid: b"]);
+  });
+
+  test("it waits for an earlier message of its own route that asks for a delay, even if failures are skipped", async (t) => {
+    let tries = 0;
+    const handler = (one: Message, context: never) =>
+      one.id === "a" && ++tries < 3 ? retryIn(150) : books("remind")(one, context);
+    const it = await billing(t, { routes: { remind: { order: "skip", handler } as never } });
+    for (const id of ["a", "b", "c"]) await it.send({ id, key: "k" });
+    await it.start(2);
+    assert.deepEqual(await it.booked(3), ["remind: a", "remind: b", "remind: c"]);
+  });
+
+  test("many messages of one key keep their order among the route's other messages", async (t) => {
+    const it = await billing(t);
+    const ids = Array.from({ length: 200 }, (_, n) => String(n));
+    const own = (id: string) => ({
+      producer: Number(id) % 3 === 0 ? "bank" : ">remind@shop",
+      id,
+      key: "k",
+      json: {},
+    });
+    for (const id of ids) await it.consumer.route("remind").accept(own(id));
+    await it.start(2);
+    assert.deepEqual(
+      await it.booked(200),
+      ids.map((id) => `remind: ${id}`),
+    );
+  });
+
+  test("scheduled calls alone apply it, after the earlier message", async (t) => {
+    const it = await billing(t);
+    it.faults.set("1", "quarantine");
+    await it.pay("hook", "1", "k");
+    await it.send({ id: "a", key: "k" });
+    await it.consumer.runDue({ timeLimitMs: 60_000 });
+    assert.equal(await it.count("waiting where due_at = put_off_until"), 1);
+    it.faults.clear();
+    await it.retryAll();
+    await it.consumer.runDue({ timeLimitMs: 60_000 });
+    assert.deepEqual(await it.bookings(), ["paid: 1", "remind: a"]);
+  });
+
+  test("the message is stored in the effect's schema, encrypted, and after the messages that were kept for that schema", async (t) => {
+    const more = {
+      schema: ({ tenant }: { tenant: string }) => `tenant_${tenant}`,
+      schemas: "tenant_*",
+      payloadKeys,
+    };
+    const it = await billing(t, more as never, ["acme"]);
+    await it.pool.query(
+      "insert into inbox.waiting (position, queue, slot, headers, source) values (1, 'shop@tenant_acme', 0, '{}', 'gone')",
+    );
+    await it.admin.pause({ consumer: "shop", route: "remind" }, ann);
+    await it.start();
+    await it.send({ id: "a", key: "k", tenant: "acme", json: { iban: "DE89" } });
+    const rows = async (where: string) =>
+      (await it.pool.query(`select from tenant_acme.waiting where ${where}`)).rowCount;
+    await until(() => rows("queue = '>remind' and last_code is not null"));
+    assert.equal(await rows("queue = 'shop'"), 0);
+    await it.pool.query("delete from inbox.waiting");
+    await until(() =>
+      rows("queue = 'shop' and payload_key_id is not null and position('DE89' in payload) = 0"),
+    );
+    await it.admin.resume({ consumer: "shop", route: "remind" }, ann);
+    await it.booked(1);
+    assert.deepEqual(it.reminders[0]!.json(), { iban: "DE89" });
+  });
+
+  test("a body that the route would refuse is refused with the request, unless its schema is asynchronous", async (t) => {
+    const route = (validate: z.ZodType) => ({ validate, handler: books("remind") });
+    const it = await billing(t, {
+      routes: {
+        remind: route(z.object({ due: z.date() })),
+        text: route(z.object({ due: z.coerce.date() })),
+        slow: route(z.object({}).refine(async () => true)),
+      } as never,
+      destinations: { text: { route: "text" }, slow: { route: "slow" } },
+    });
+    const json = { due: new Date() };
+    await assert.rejects(it.send({ id: "a", json }), {
+      code: "invalid-effect",
+      message: /As JSON.*route remind: due/,
+    });
+    for (const destination of ["text", "slow"]) await it.send({ id: destination, destination, json });
+    await it.consumer.start(quietly);
+    assert.deepEqual((await it.booked(2)).sort(), ["remind: slow", "remind: text"]);
+  });
+
+  test("an unknown route or option is refused at once", () => {
+    const declare = (remind: object) => () =>
+      define({
+        name: "shop",
+        pool: () => ({ end() {} }),
+        routes: { due: { handler() {} } },
+        destinations: { remind },
+      } as never);
+    assert.throws(
+      declare({ route: "deu" }),
+      /destinations.remind: route must name .* not "deu". The routes are: due\./,
+    );
+    assert.throws(declare({ deliver() {}, failureRoute: "deu" }), /failureRoute must name/);
+    assert.throws(declare({ route: "due", history: "30d" }), /history/);
+    assert.throws(declare({ route: "due", deliver() {} }), /deliver/);
+  });
+});
