@@ -17,6 +17,7 @@ import { changeRules } from "./definition-rules.ts";
 import type { ConsumerChanges, ConsumerDefinition, GivenDefinition, PoolOption } from "./definition.ts";
 import type { Addressed, EffectsOf } from "./destination-definition.ts";
 import { openConsumer, type OpenConsumer } from "./open-consumer.ts";
+import { replaceDestinations } from "./replace-destinations.ts";
 import type { SenderWebhook } from "./route-definition.ts";
 import { overrideWarnings, withoutOverrides } from "./route-overrides.ts";
 import { createRoute, opening, type Route } from "./route.ts";
@@ -48,10 +49,10 @@ export interface Consumer<
   /** Returns its store, for `createAdmin` and `doctor`. With a function as `schema`, name the schema that you mean. */
   store(schema?: string): Promise<Store>;
   /**
-   * Returns a second consumer with some options replaced, such as `{ url }` or `{ retry }`. This one stays as it is. A route's own option is
+   * Returns a second consumer with some options replaced, such as `{ url }` or `{ destinations }`. This one stays as it is. A route's own option is
    * replaced too, with a warning unless it is `retry`.
    */
-  with(changes: ConsumerChanges): Consumer<Name, Effects>;
+  with(changes: ConsumerChanges<Effects>): Consumer<Name, Effects>;
   /** Stops its service, and ends the pool that it has made. A later call opens it again. */
   close(): Promise<void>;
 }
@@ -91,28 +92,47 @@ export function defineConsumer<
   Destinations extends string = never,
   Given extends keyof ConsumerDefinition = never,
   Events = object,
+  const Targets = object,
+  const FailureRoutes = object,
 >(
   definition: GivenDefinition<
     Pool,
     Orm,
     OrEvents<Complete<Payloads, Routes>, Events>,
-    Complete<Bodies, Destinations>,
-    NoInfer<"orm" extends Given ? Orm : undefined>
+    Complete<Bodies & Routed<Targets, Payloads>, Destinations>,
+    NoInfer<"orm" extends Given ? Orm : undefined>,
+    Allowed<Destinations, Routes, Targets, FailureRoutes>
   > &
     Partial<Record<Given, unknown>> & {
-      readonly routes?: Record<Routes, unknown> & Validating<Payloads> & Sending<Events>;
-      readonly destinations?: Record<Destinations, unknown> & Validating<Bodies>;
+      readonly routes?: Record<Routes, unknown> & Stating<"validate", Payloads> & Sending<Events>;
+      readonly destinations?: Record<Destinations, unknown> &
+        Stating<"validate", Bodies> &
+        Stating<"route", Targets> &
+        Stating<"failureRoute", FailureRoutes>;
     },
-): Consumer<Routes, EffectsOf<Complete<Bodies, Destinations>>> {
+): Consumer<Routes, EffectsOf<Complete<Bodies & Routed<Targets, Payloads>, Destinations>>> {
   return createConsumer(definition as unknown as ConsumerDefinition, undefined);
 }
 
 // TypeScript checks a definition twice: first without the functions whose parameters have no types, and then whole. `Orm` is still
 // `never` in the first check, so that a handler from another file passes it. `Given` tells whether there is an ORM at all.
 
-type Validating<Schemas> = {
-  readonly [Name in keyof Schemas]: { readonly validate?: Schemas[Name] } | object;
+/** Infers the value of one option for each route or destination. It is `unknown` for those that lack the option. */
+type Stating<Option extends string, Values> = {
+  readonly [Name in keyof Values]: { readonly [_ in Option]?: Values[Name] } | object;
 };
+
+/** A route destination has the schema of its route. */
+type Routed<Targets, Payloads> = {
+  [Name in keyof Targets]: Targets[Name] extends keyof Payloads ? Payloads[Targets[Name]] : unknown;
+};
+
+/** A destination with a type annotation names any `string` as its route, so only the check at run time can refuse it. */
+type Allowed<Names extends string, Routes, Targets, Failures> = NoInfer<{
+  [Name in Names]: Routes | AnyText<Targets[Name & keyof Targets]> | AnyText<Failures[Name & keyof Failures]>;
+}>;
+
+type AnyText<Given> = Given extends string ? (string extends Given ? string : never) : never;
 
 /** TypeScript finds no schemas in an object that has only functions, so the names are inferred apart from the schemas. */
 type Complete<Schemas, Names extends string> = NoInfer<{
@@ -231,6 +251,7 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
       const changed = {
         ...definition,
         ...changes,
+        destinations: replaceDestinations(definition, changes.destinations),
         pool: pool ?? definition.pool,
         orm: orm === undefined ? definition.orm : () => orm,
       };

@@ -5,7 +5,7 @@ import type { RedactionOptions } from "../operate/redact.ts";
 import type { DbOf } from "../orm/db-of.ts";
 import type { SchemaOf } from "../store/many-schemas/schema-stores.ts";
 import type { ManySchemasOptions } from "../store/postgres.ts";
-import type { DestinationDefinition } from "./destination-definition.ts";
+import type { Addressed, DestinationDefinition, Replacement } from "./destination-definition.ts";
 import type { RouteDefinition } from "./route-definition.ts";
 import type { Setup } from "./setup.ts";
 
@@ -60,13 +60,14 @@ export interface ConsumerDefinition<
   readonly routes: RoutesOf<Payloads, HandlersOrm, Bodies>;
 }
 
-/** A definition whose routes may be missing. */
+/** A definition whose routes may be missing. `Allowed`: the routes that each destination may name. */
 export interface GivenDefinition<
   Pool extends PoolOption,
   Orm,
   Payloads,
   Bodies,
   HandlersOrm,
+  Allowed extends Record<keyof Bodies, unknown> = Record<keyof Bodies, string>,
 > extends ConsumerOptions {
   /**
    * Makes the pool at the first use: `(url) => new pg.Pool({ connectionString: url })`. The consumer ends it when it closes. Or give a
@@ -127,11 +128,19 @@ export interface GivenDefinition<
   readonly routes?: RoutesOf<Payloads, HandlersOrm, Bodies>;
   /** Where effects go, by name. */
   readonly destinations?:
-    { readonly [Name in keyof Bodies]: DestinationDefinition<Bodies[Name]> } | undefined;
+    { readonly [Name in keyof Bodies]: DestinationDefinition<Bodies[Name], Allowed[Name]> } | undefined;
 }
 
 /** Replaces parts of a definition, for example with the database of a test. */
-export interface ConsumerChanges extends Partial<Omit<ConsumerOptions, "name">> {
+export interface ConsumerChanges<Effects extends Addressed = Addressed> extends Partial<
+  Omit<ConsumerOptions, "name">
+> {
+  /**
+   * Replaces some destinations, as in `{ email: () => sent() }`. The others stay as they are, and still send for real. A replacement keeps
+   * the options that it does not state, such as `validate`, `failureRoute` and `retry`, but not those inside `via`.
+   */
+  readonly destinations?:
+    { readonly [One in Effects as One["destination"]]?: Replacement<One["json"]> } | undefined;
   /** The URL for the functions `pool` and `orm`, in place of `DATABASE_URL`. */
   readonly url?: string | undefined;
   /** A pool to use. The consumer never ends it. */

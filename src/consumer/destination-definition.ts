@@ -105,6 +105,10 @@ export interface MadeDestination<Schema = unknown, Routes = string> extends With
 export type DestinationDefinition<Schema = unknown, Routes = string> =
   Deliver | OwnDestination<Schema, Routes> | MadeDestination<Schema, Routes> | RouteDestination<Routes>;
 
+/** Takes the place of a destination in `consumer.with`. `Json`: the type of the `json` of its effects. */
+export type Replacement<Json, Schema = StandardSchemaV1<Json, unknown>> =
+  Deliver<Schema> | OwnDestination<Schema> | MadeDestination<Schema>;
+
 type Body<Schema> = Schema extends StandardSchemaV1
   ? { readonly json: JsonOf<Schema>; readonly payload?: undefined }
   : Pick<EffectInput, "json" | "payload">;

@@ -8,6 +8,7 @@ import {
   formats,
   sql,
   type MessageHandler,
+  type OwnDestination,
   type RouteHandler,
 } from "transactional-inbox";
 import { rabbitmq } from "transactional-inbox/rabbitmq";
@@ -209,3 +210,117 @@ defineConsumer({
   pool: (url) => new pg.Pool({ connectionString: url }),
   routes: { one: { handler: byType({ paid: (_, { tx }) => tx.query("select 1") }, { others: "ignore" }) } },
 });
+
+const Reminder = z.object({ invoice: z.string(), due: z.iso.date().transform((day) => new Date(day)) });
+const reminder = { invoice: "in_1", due: "2030-01-01" };
+declare const annotated: OwnDestination<typeof Mail>;
+declare const remindApart: RouteHandler<typeof Reminder, undefined, { later: typeof Reminder }>;
+
+const dunning = defineConsumer({
+  name: "routes-first",
+  pool,
+  routes: {
+    remind: {
+      validate: Reminder,
+      async handler({ data }, { outbox }) {
+        is<Date>(data.due);
+        outbox.send({ destination: "later", json: reminder, delayMs: 1 });
+        // @ts-expect-error -- the body is what the route's schema takes, and not what it returns
+        outbox.send({ destination: "later", json: data });
+        // @ts-expect-error -- the route needs JSON
+        outbox.send({ destination: "later", payload: "text" });
+        // @ts-expect-error -- the body is that of another route
+        await outbox.replace({ destination: "pay", id: "a", json: reminder });
+        outbox.send({ destination: "anything", payload: "text" });
+        // @ts-expect-error -- a route is not a destination
+        outbox.send({ destination: "remind", json: reminder });
+      },
+    },
+    apart: { validate: Reminder, handler: remindApart },
+    payments: { validate: Payment, handler: plain },
+    failed: { handler: plain },
+    typed: {
+      handler: byType(
+        {
+          paid(_, { outbox }) {
+            outbox.send({ destination: "later", json: reminder });
+            // @ts-expect-error -- the body does not fit
+            outbox.send({ destination: "later", json: {} });
+          },
+        },
+        { others: "ignore" },
+      ),
+    },
+  },
+  destinations: {
+    later: { route: "remind", failureRoute: "failed" },
+    pay: { route: "payments" },
+    anything: { route: "failed" },
+    email: { validate: Mail, failureRoute: "failed", deliver: (effect) => sent(effect.json().to) },
+    crm: { failureRoute: "failed", via: () => httpDestination({ url: "http://localhost" }) },
+    log: (effect) => sent(effect.id),
+    annotated,
+  },
+});
+void dunning.outbox.send({}, { id: "a", destination: "later", json: reminder });
+// @ts-expect-error -- the body does not fit
+void dunning.outbox.send({}, { id: "a", destination: "later", json: { invoice: 1 } });
+
+defineConsumer({
+  name: "destinations-first",
+  pool: (url) => new pg.Pool({ connectionString: url }),
+  orm: (own) => drizzle(own),
+  destinations: {
+    email: { validate: Mail, failureRoute: "remind", deliver: (effect) => sent(effect.json().to) },
+    remind: { route: "remind" },
+  },
+  routes: {
+    remind: {
+      validate: Reminder,
+      async handler({ data }, { db, outbox }) {
+        await db.execute(data.invoice);
+        outbox.send({ destination: "remind", json: reminder });
+        // @ts-expect-error -- the body does not fit
+        outbox.send({ destination: "remind", json: { invoice: data.invoice } });
+      },
+    },
+  },
+});
+
+defineConsumer({
+  name: "mistakes",
+  pool,
+  routes: { remind: { handler: (_, { outbox }) => outbox.send({ destination: "right", json: 1 }) } },
+  destinations: {
+    annotated,
+    right: { route: "remind" },
+    // @ts-expect-error -- there is no such route
+    later: { route: "remnid" },
+    // @ts-expect-error -- there is no such route
+    again: { route: "remind", failureRoute: "fialed" },
+    // @ts-expect-error -- there is no such route
+    email: { failureRoute: "fialed", deliver: () => sent() },
+    // @ts-expect-error -- there is no such route
+    crm: { failureRoute: "fialed", via: () => httpDestination({ url: "http://localhost" }) },
+  },
+});
+
+// @ts-expect-error -- the consumer has no routes
+defineConsumer({ name: "mistakes", pool, destinations: { later: { route: "remind" } } });
+
+const faked = dunning.with({
+  destinations: {
+    email: (effect) => sent(effect.json().to.length),
+    later: { deliver: (effect) => sent(effect.json().due.length), retry: { maxAttempts: 1 } },
+    crm: { via: () => httpDestination({ url: "http://localhost" }) },
+    log: (effect) => sent(effect.id),
+  },
+});
+// @ts-expect-error -- the second consumer has the same types
+void faked.outbox.send({}, { id: "a", destination: "email", json: { to: 1 } });
+// @ts-expect-error -- there is no such destination
+dunning.with({ destinations: { emial: () => sent() } });
+// @ts-expect-error -- the body has no such field
+dunning.with({ destinations: { email: (effect) => sent(effect.json().cents) } });
+// @ts-expect-error -- a replacement must say whether it has sent the effect
+dunning.with({ destinations: { email: () => undefined } });

@@ -52,7 +52,7 @@ export function bindProviders<Name extends string, Effects extends Addressed>(
   return consumer.with({
     routes: mapValues(given, (route) => ({ ...route, handler: handlers.get(route.handler as Handler) })),
     destinations: mapValues(destinations, (one) => boundDestination(one, provide)),
-  } as ConsumerChanges);
+  } as ConsumerChanges<Effects>);
 }
 
 /** Returns what a consumer declares. Throws `invalid-option` for any other value. */
