@@ -73,8 +73,7 @@ export function readEffect(
   const fault = nearMissIn(input, fields) ?? (checkIdentity(candidate) ?? checkContent(candidate))?.text;
   if (fault !== undefined) throw invalid(id, fault.replace("The message has", "It has"));
   const delayMs = delayOf(id, input, clock);
-  // The database would date it a moment later or earlier, which at midnight is another day.
-  const time = input.time ?? (delayMs === undefined ? undefined : input.notBefore);
+  const time = input.time ?? dueTime(input.notBefore, delayMs, clock);
   checkLifetimeMs(id, lifetimeMs);
   return {
     destination,
@@ -177,6 +176,13 @@ function delayOf(id: unknown, input: Omit<EffectInput, "id">, clock: Clock | und
       ? `delayMs must be a number of milliseconds, at most 30 years either way, not ${showValue(ms)}. Give a date as notBefore.`
       : `notBefore must be within 30 years of now, not ${notBefore.toISOString()}. For a time in seconds, give new Date(seconds * 1000).`,
   );
+}
+
+/** Returns the time of an effect that has none, or `undefined` to let the database date it. */
+function dueTime(notBefore: Date | undefined, delayMs: number | undefined, clock?: Clock): Date | undefined {
+  // The database would be a moment off, which at midnight is another day.
+  if (notBefore !== undefined && delayMs !== undefined) return notBefore;
+  return clock?.aheadMs ? new Date(Date.now() + clock.aheadMs + (delayMs ?? 0)) : undefined;
 }
 
 /** A negative number is a time that has passed, such as a due date less now. */

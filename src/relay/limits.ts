@@ -10,6 +10,8 @@ export interface RelayLimits {
   readonly pauseAfter: number;
   /** How many effects one statement moves into the lines of tenants that are over their rate limit. Other tenants may wait for it. */
   readonly holdAtOnce: number;
+  /** How long effects wait in hand for a rate limit, in milliseconds. After that they go back to their queue, where a cancellation is sure. */
+  readonly longestInHandMs: number;
 }
 
 /**
@@ -24,4 +26,5 @@ export const relayLimits: RelayLimits = Object.freeze({
   gatherMs: 100,
   pauseAfter: 5,
   holdAtOnce: 2_000,
+  longestInHandMs: 1_100,
 });

@@ -27,8 +27,8 @@ interface Request {
   asks: number;
 }
 
-/** For longer waits, effects go back to their queue. In hand they could not be cancelled for sure. */
-const longestInHandMs = 1_100;
+/** How long no effects are taken while a call waits. Its answer ends that time. */
+const askingMs = 1_100;
 /** Longer than the time between two reports. */
 const shownForMs = 2_500;
 const awayMs = 200;
@@ -94,7 +94,7 @@ export class RateLimiter {
   /** For how many milliseconds the destination's limit allows nothing, if that is too long to wait with effects in hand. Otherwise 0. */
   get closedForMs(): number {
     const waitMs = this.#fullUntil - performance.now();
-    return waitMs > longestInHandMs ? waitMs : 0;
+    return waitMs > this.#parts.context.limits.longestInHandMs ? waitMs : 0;
   }
 
   /** Whether effects in a tenant's line may be sent in about a second. */
@@ -102,7 +102,8 @@ export class RateLimiter {
     if (this.#over.size > 0) return true;
     return (
       this.#turnAt !== undefined &&
-      (this.#tended.lines > 0 || this.#turnAt < performance.now() + longestInHandMs)
+      (this.#tended.lines > 0 ||
+        this.#turnAt < performance.now() + this.#parts.context.limits.longestInHandMs)
     );
   }
 
@@ -113,7 +114,7 @@ export class RateLimiter {
 
   /** How long to take nothing, in milliseconds, unless `onIdle` is called earlier. */
   waitMs(): number {
-    if (this.#waiting > 0) return longestInHandMs;
+    if (this.#waiting > 0) return askingMs;
     return Math.max(0, Math.max(this.#fullUntil, this.#failedAt + awayMs) - performance.now());
   }
 
@@ -182,6 +183,7 @@ export class RateLimiter {
   }
 
   async #askForAll(): Promise<void> {
+    const { longestInHandMs } = this.#parts.context.limits;
     this.#isAsking = true;
     for (await nextTurn(); this.#requests.length > 0; await nextTurn()) {
       const waitMs = Math.max(this.#fullUntil, this.#askAt) - performance.now();

@@ -21,7 +21,7 @@ export interface RequestedEffect {
   readonly payload: string | Uint8Array | null;
   /** The body as a value, or `undefined` if it is not JSON. */
   readonly json: unknown;
-  /** When a delayed effect may be sent. */
+  /** When a delayed effect may be sent, by the time of `kit.now()`. */
   readonly dueAt: Date | undefined;
 }
 
@@ -44,14 +44,14 @@ interface EffectRow extends BodyRow, Pick<RequestedEffect, "id" | "tenant" | "ke
   readonly dueMs: string | undefined;
 }
 
-/** Reads the effects that wait for a relay. */
-export async function requestedEffects(store: StoreCore): Promise<RequestedEffect[]> {
+/** Reads the effects that wait for a relay. `aheadMs`: how far the kit's time is ahead of the database's. */
+export async function requestedEffects(store: StoreCore, aheadMs = 0): Promise<RequestedEffect[]> {
   await query(store, unpackSql);
   const rows = await query<EffectRow>(store, effectsSql);
-  return Promise.all(rows.map((row) => effectOf(store, row)));
+  return Promise.all(rows.map((row) => effectOf(store, row, aheadMs)));
 }
 
-async function effectOf({ sealer }: StoreCore, row: EffectRow): Promise<RequestedEffect> {
+async function effectOf({ sealer }: StoreCore, row: EffectRow, aheadMs: number): Promise<RequestedEffect> {
   const { queue, digest, id, tenant, key, type, dueMs } = row;
   const { payload, headers } = await sealer.open({ consumer: queue, digest, identity: row }, storedBody(row));
   const text = payload === null ? undefined : decodeUtf8(payload);
@@ -64,6 +64,6 @@ async function effectOf({ sealer }: StoreCore, row: EffectRow): Promise<Requeste
     headers: { ...headers },
     payload: text ?? payload,
     json: parseEffectJson(text ?? ""),
-    dueAt: dueMs === undefined ? undefined : new Date(Number(dueMs)),
+    dueAt: dueMs === undefined ? undefined : new Date(Number(dueMs) + aheadMs),
   };
 }

@@ -1,21 +1,33 @@
 import type { Pool } from "pg";
 import { definitionOf, openPartsOf, type Consumer } from "../consumer/define-consumer.ts";
 import type { Addressed } from "../consumer/destination-definition.ts";
+import type { OpenConsumer } from "../consumer/open-consumer.ts";
 import type { OpenRoute } from "../consumer/open-route.ts";
-import { openRouteOf, type Route } from "../consumer/route.ts";
+import type { Route } from "../consumer/route.ts";
 import { ignore, invalidOption } from "../errors.ts";
-import type { Relay } from "../relay/create-relay.ts";
-import { query, type StoreCore } from "../store/connection.ts";
+import { clockOf, ownClock } from "../outbox/clock.ts";
+import type { StoreCore } from "../store/connection.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { migrate } from "../store/schema/install.ts";
+import { KitClock } from "./kit-clock.ts";
 import { checkDeclared, onDatabase, type OnDatabase } from "./on-database.ts";
 import { takeSnapshot } from "./snapshot.ts";
+import { isEffect, type WaitingRow } from "./waiting-rows.ts";
 
-/** In every state, because all messages of a route may be behind those of another. */
-const sourcesSql = "select distinct source from inbox.waiting where queue = $1::text";
+/** Returns the producer of a consumer's effects. */
+export const producerOf = (consumer: Consumer): string =>
+  definitionOf(consumer).outbox?.producer ?? consumer.name;
+
+/** Whether a row is an effect that the relay of this consumer sends. */
+export const isSentBy = (sender: Consumer | undefined, row: WaitingRow): boolean =>
+  sender !== undefined &&
+  isEffect(row) &&
+  row.producer === producerOf(sender) &&
+  Object.hasOwn(definitionOf(sender).destinations ?? {}, row.queue.slice(1));
 
 /** The declared consumers of a kit, and the schemas in which they store. */
 export class UsedConsumers {
+  readonly clock: KitClock;
   readonly #pool: Pool;
   readonly #url: string;
   readonly #store: StoreCore;
@@ -27,6 +39,7 @@ export class UsedConsumers {
     this.#pool = pool;
     this.#url = url;
     this.#store = store;
+    this.clock = new KitClock(store);
   }
 
   /** See `TestKit.use`. */
@@ -42,14 +55,18 @@ export class UsedConsumers {
     const { schema } = definitionOf(given);
     if (typeof schema === "string" && (await migrate(this.#pool, { schema })).from === 0)
       this.#restores.push(await takeSnapshot(this.#pool, schema));
-    const used = await onDatabase(given, this.#url, this.#pool);
+    const used = await onDatabase(given.with({ [ownClock]: this.clock } as object), this.#url, this.#pool);
+    const original = clockOf(definitionOf(given));
+    // A copy from another kit keeps the time of that kit.
+    if (!(original instanceof KitClock)) this.clock.originals.add(original);
+    this.clock.share();
     this.#used.push(used);
     await openPartsOf(used.consumer);
     return used.consumer;
   }
 
-  /** Opens a route, which is given as itself or as its `fetch`. Rejects with `invalid-option` unless its consumer has come from `use`. */
-  async open(given: unknown): Promise<{ readonly route: Route; readonly parts: OpenRoute }> {
+  /** Finds a route, which is given as itself or as its `fetch`. Throws `invalid-option` unless its consumer has come from `use`. */
+  route(given: unknown): Route {
     const route = this.#used
       .flatMap(({ consumer }) =>
         Object.keys(definitionOf(consumer).routes).map((name) => consumer.route(name)),
@@ -57,55 +74,67 @@ export class UsedConsumers {
       .find((one) => one === given || one.fetch === given);
     if (route === undefined)
       throw notUsed('a route of a consumer from kit.use, such as billing.route("payments")');
-    return { route, parts: await openRouteOf(route) };
+    return route;
   }
 
-  /** Makes a relay for a consumer's destinations, if it has any. Rejects with `invalid-option` unless it has come from `use`. */
-  async relayOf(given: Consumer): Promise<Relay | undefined> {
+  /** Returns the consumer. Throws `invalid-option` unless it has come from `use`. */
+  check(given: Consumer): Consumer {
     if (!this.#used.some(({ consumer }) => consumer === given)) throw notUsed("a consumer from kit.use");
-    return (await openPartsOf(given)).createRelay();
+    return given;
   }
 
   /** The producers of the other consumers. Their effects wait for their own relays. */
   producersBeside(given: Consumer): readonly string[] {
-    const producerOf = (one: Consumer): string => definitionOf(one).outbox?.producer ?? one.name;
     return this.#used.map(({ consumer }) => producerOf(consumer)).filter((one) => one !== producerOf(given));
   }
 
+  /** Returns each consumer's parts with each of its schemas. */
+  async served(): Promise<readonly { readonly parts: OpenConsumer; readonly store: StoreCore }[]> {
+    const all = [];
+    for (const { consumer } of this.#used) {
+      const parts = await openPartsOf(consumer);
+      for (const store of await storesOf(parts)) all.push({ parts, store });
+    }
+    return all;
+  }
+
   async stores(): Promise<readonly StoreCore[]> {
-    const all = [this.#store];
-    for (const { consumer } of this.#used) all.push(...(await storesOf(consumer)));
+    const all = [this.#store, ...(await this.served()).map(({ store }) => store)];
     // A consumer's store replaces the kit's, because it has the keys of the payloads.
     return [...new Map(all.map((store) => [store.schema, store])).values()];
   }
 
-  /** Only routes with stored messages get a worker, because the worker of a webhook needs its secret. */
-  async routesWithMessages(): Promise<readonly OpenRoute[]> {
+  /** Returns the routes of these messages. Only those get a worker, because the worker of a webhook needs its secret. */
+  async routesOf(rows: readonly WaitingRow[]): Promise<readonly OpenRoute[]> {
     const routes = new Map<string, OpenRoute>();
-    for (const { consumer } of this.#used) {
-      const parts = await openPartsOf(consumer);
-      for (const store of await storesOf(consumer))
-        for (const { source } of await query<{ source: string }>(store, sourcesSql, [consumer.name])) {
-          const route = parts.routeOf(source);
-          if (route !== undefined) routes.set(`${route.name} ${consumer.name}`, route);
-        }
-    }
+    for (const { parts, store } of await this.served())
+      for (const row of rows) {
+        const isOwn = row.queue === parts.definition.name && row.store.schema === store.schema;
+        const route = isOwn ? parts.routeOf(row.source) : undefined;
+        if (route !== undefined) routes.set(`${route.name} ${row.queue}`, route);
+      }
     return [...routes.values()];
   }
 
-  /** Stops the consumers, and empties the schemas that `use` has made. Each consumer opens again at its next call, and remembers nothing. */
-  async reset(): Promise<void> {
+  /** Stops the consumers. Each opens again at its next call, and remembers nothing. */
+  async stop(): Promise<void> {
     await Promise.all(this.#used.map(({ consumer }) => consumer.close()));
+  }
+
+  /** Stops the consumers, empties the schemas that `use` has made, and returns to the real time. */
+  async reset(): Promise<void> {
+    await this.stop();
+    this.clock.reset();
     for (const restore of this.#restores) await restore();
   }
 
   async close(): Promise<void> {
+    this.clock.reset();
     await Promise.all(this.#used.map(({ close }) => close().catch(ignore)));
   }
 }
 
-async function storesOf(consumer: Consumer): Promise<readonly StoreCore[]> {
-  const { store } = await openPartsOf(consumer);
+async function storesOf({ store }: OpenConsumer): Promise<readonly StoreCore[]> {
   return isSchemaStores(store)
     ? [store.home, ...(await store.list()).map((name) => store.storeOf(name))]
     : [store];

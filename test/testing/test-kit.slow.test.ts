@@ -152,11 +152,11 @@ test("drain rejects if a stored message has no worker", async () => {
 
 test("drain gives up on a message that is put off forever, at its sender or stored", async () => {
   await deliver(() => retryIn(hourMs), { id: "1", json: {} });
-  await assert.rejects(kit.drain(), /gave up.*100 tries/);
+  await assert.rejects(kit.drain(), /gave up.*10 tries/);
   await kit.reset();
   handlers.set("2", () => retryIn(hourMs));
   await shop.route("orders").accept({ producer: "shop", id: "2", json: {} });
-  await assert.rejects(kit.drain(), /gave up.*100 tries/);
+  await assert.rejects(kit.drain(), /gave up.*10 tries/);
 });
 
 for (const scheme of ["standard-webhooks", "stripe", "github", "shopify"] as const) {
@@ -305,7 +305,7 @@ test("drain retries what a destination delivers to the kit, and rejects for a de
   ]);
 });
 
-test("drain rejects if a message that a destination has delivered leaves an effect unsent", async () => {
+test("drain also sends the effects of a message that a destination has delivered", async () => {
   await deliver(mail, { id: "1", json: {} });
   let isFirst = true;
   const mailsLater: MessageHandler = (message, context) => {
@@ -313,11 +313,12 @@ test("drain rejects if a message that a destination has delivered leaves an effe
     isFirst = false;
     throw new Error("Not yet.");
   };
-  const relay = await relayTo(async () => (await deliver(mailsLater, { id: "2", json: {} }), sent()));
-  await assert.rejects(kit.drain({ relay }), /requested while the relay ran/);
   let mails = 0;
-  await kit.drain({ relay: await relayTo(() => (mails++, sent())) });
-  assert.equal(mails, 1);
+  const relay = await relayTo(async () =>
+    sent((mails++, await deliver(mailsLater, { id: "2", json: {} })).outcome),
+  );
+  await kit.drain({ relay });
+  assert.deepEqual([mails, await kit.effects()], [2, []]);
 });
 
 test("drain leaves the effects of the kit's other consumers to their own relays", async () => {
@@ -358,12 +359,12 @@ for (const limit of [{ max: 2 }, { maxPerTenant: 2 }])
     assert.deepEqual([calls, await kit.effects()], [8, []]);
   });
 
-test("drain gives up on a destination that stays down, after 100 real calls for all its effects", async () => {
+test("drain gives up on a destination that stays down, after ten real calls for one of its effects", async () => {
   for (let id = 0; id < 8; id++) await deliver(mail, { id: `${id}`, json: {} });
   let failed = 0;
   const relay = await relayTo(() => (failed++, hourOff));
-  await assert.rejects(kit.drain({ relay }), /gave up.*100 tries.*down.*all effects of a destination/);
-  assert.ok(failed >= 100 && failed < 400, String(failed));
+  await assert.rejects(kit.drain({ relay }), /gave up.*10 tries.*down.*all effects of a destination/);
+  assert.ok(failed >= 10 && failed < 100, String(failed));
 });
 
 test("a kit reads encrypted effects with payloadKeys, and drops its database when it closes", async () => {

@@ -30,7 +30,8 @@ export function withLetter(context: LaneContext, entry: QuarantineInsert): Quara
     const name = { destination, tenant, id: `${identity?.digest ?? entry.fingerprint.digest}-0${number}` };
     // It has no key. In the same consumer, it would otherwise wait behind the message that it reports.
     const effect = { ...name, type, payload, headers: Object.fromEntries(headers) };
-    return checkEffect(context.settings.outbox.producer, effect, undefined);
+    const { producer: own, check } = context.settings.outbox;
+    return checkEffect(own, effect, { clock: check.clock });
   };
   return { ...entry, letter };
 }

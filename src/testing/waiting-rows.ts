@@ -1,0 +1,85 @@
+import { textArray } from "../store/array.ts";
+import { query, transaction, type StoreCore } from "../store/connection.ts";
+import { awaitsEarlier } from "../store/queue/earlier-messages.ts";
+import { hint } from "../store/queue/hints.ts";
+import { lookAgain } from "../store/queue/parked.ts";
+
+/** How a message or an effect has fared. */
+export interface Tried {
+  /** 0 or less if it is due, or has no time. */
+  readonly dueInMs: number;
+  readonly attempts: number;
+  /** The last tries in a row that the kit has seen use no attempt. */
+  readonly freeTries: number;
+  /** Whether its last failure has used no attempt, and was not a `retryIn`. */
+  readonly isInOutage: boolean;
+  readonly error: string | undefined;
+}
+
+/** A message, an effect or a bundle of effects that is neither done nor in quarantine. */
+export interface WaitingRow extends Tried {
+  readonly store: StoreCore;
+  readonly position: string;
+  /** Unique in the kit's database. */
+  readonly id: string;
+  readonly queue: string;
+  readonly source: string;
+  readonly producer: string;
+  /** `put-off`: a message from the outbox that waits for an earlier message with its key. */
+  readonly state: "ready" | "scheduled" | "behind" | "put-off";
+  readonly expiresInMs: number | undefined;
+  readonly failedAt: string | undefined;
+}
+
+const inMs = (time: string): string => `(extract(epoch from ${time} - statement_timestamp()) * 1000)::float8`;
+
+const rowsSql = `
+select w.position::text, queue, source, producer, case when ${awaitsEarlier} then 'put-off' else state end as state,
+       coalesce(${inMs("due_at")}, 0) as "dueInMs", ${inMs("expires_at")} as "expiresInMs", attempts, last_error as error,
+       last_failed_at::text as "failedAt", deferrals > 0 or last_code in ('consumer-failing', 'webhook-failing') is true as "isInOutage"
+  from inbox.waiting w where state in ('ready', 'scheduled', 'behind')
+union all
+select position::text, queue, '', (producers::text[])[1], 'ready', 0, null, 0, null, null, false from inbox.effect_bundle
+order by 1`;
+
+const hurrySql = `
+update inbox.waiting set due_at = statement_timestamp()
+ where position = any (array(select position from inbox.waiting
+                              where position = any ($1::text::bigint[]) and due_at > statement_timestamp() for update skip locked))`;
+
+/** Whether a row is an effect. */
+export const isEffect = ({ queue }: WaitingRow): boolean => queue.startsWith(">");
+
+/** Returns a function that reads what waits in these schemas. It counts the free tries since its first call. */
+export function watchWaiting(stores: () => Promise<readonly StoreCore[]>): () => Promise<WaitingRow[]> {
+  let seen: ReadonlyMap<string, WaitingRow> | undefined;
+  return async () => {
+    const rows = new Map<string, WaitingRow>();
+    for (const store of await stores())
+      for (const row of await query<WaitingRow>(store, rowsSql)) {
+        const id = `${store.schema} ${row.position}`;
+        const { attempts = 0, freeTries = 0, failedAt } = seen?.get(id) ?? {};
+        const hasFailed = seen !== undefined && row.failedAt !== failedAt && row.state !== "put-off";
+        rows.set(id, {
+          ...row,
+          store,
+          id,
+          freeTries: row.attempts === attempts ? freeTries + Number(hasFailed) : 0,
+        });
+      }
+    seen = rows;
+    return [...rows.values()];
+  };
+}
+
+/** Makes these rows due now. */
+export async function hurry(rows: readonly WaitingRow[]): Promise<void> {
+  for (const [store, own] of Map.groupBy(rows, (row) => row.store)) {
+    const positions = own.map(({ position }) => position);
+    await transaction(store, async (connection) => {
+      await connection.rows(hurrySql, [textArray(positions)]);
+      await lookAgain(connection, positions);
+    });
+    for (const queue of new Set(own.map((row) => row.queue))) await hint(store, queue);
+  }
+}
