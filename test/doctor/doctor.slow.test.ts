@@ -200,7 +200,9 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
   },
   "earlier-message-waits": async ({ pool }) => {
     await putMany(pool, 3, 1);
-    await pool.query("update waiting set producer = '>remind@shop' where state = 'behind'");
+    await pool.query(
+      "update waiting set state = 'behind', producer = '>remind@shop' where message_id = 'm3'",
+    );
     return { also: ["quarantine-open", "keys-blocked"] };
   },
   "ids-changing": count("ids-changing"),

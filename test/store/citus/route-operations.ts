@@ -41,6 +41,34 @@ export const routeOperations: Operations = {
     await quarantineMessage(store, name, { ...entryOf(stored("with-letter")), letter });
     return column("select count(*)::int from waiting where queue = '>dead'");
   },
+  "wait for an earlier message": async ({ inboxWith, admin, column }) => {
+    const consumer = "reminded";
+    const inbox = inboxWith({
+      consumer,
+      order: "skip",
+      retry: { delayMs: 3_600_000, maxDelayMs: 3_600_000 },
+    });
+    await inbox.accept({ producer: "shop", id: "1", key: "k", payload: "1" });
+    await inbox.accept({ producer: ">remind@shop", id: "2", key: "k", payload: "2" });
+    let isMended = false;
+    const working = inbox.work(() => (isMended ? undefined : Promise.reject(new Error("not now"))));
+    const putOff = "select message_id from waiting where queue = 'reminded' and due_at = put_off_until";
+    const waited = await until(
+      () => column(putOff),
+      ({ length }) => length > 0,
+    );
+    // So that the end of the first message finds the second one waiting.
+    await until(async () => {
+      const later = "now() + interval '1 hour'";
+      const rest = `update waiting set due_at = ${later}, put_off_until = ${later} where queue = 'reminded' and due_at = put_off_until and due_at > now()`;
+      return (await column(`${rest} returning 1`)).length > 0;
+    });
+    isMended = true;
+    await admin.retryNow({ consumer, messageId: "1" }, ann);
+    await until(async () => (await admin.countWaiting({ consumer })) === 0);
+    await working.stop();
+    return waited;
+  },
   "take the messages of one source": async ({ inboxWith, admin, store }) => {
     const [a, b] = ["a", "b"].map((route) => inboxWith({ consumer, route }));
     for (const route of [a!, b!])

@@ -14,6 +14,7 @@ declare
   positions bigint[];
   unread bigint[];
   who text;
+  lines text[];
 begin
   -- Everyone locks entries in this order. Whoever else decides about one of them waits here, and then finds it decided.
   perform from inbox.quarantine q where q.id = any (entry_ids) and q.status || '' = 'open' order by q.id for update;
@@ -30,7 +31,8 @@ begin
       perform inbox.keep_effects(positions, array_fill('discarded'::text, array[cardinality(positions)]), who, false);
     end if;
     update inbox.waiting w set state = 'discarded', holds_key = false where w.position = any (positions);
-    perform inbox.end_waits(array(select array[w.queue, w.tenant, w.message_key] from inbox.waiting w where w.position = any (positions)));
+    lines := array(select array[w.queue, w.tenant, w.message_key] from inbox.waiting w where w.position = any (positions));
+    perform inbox.end_waits(lines);
   else
     -- Nobody applies or repairs one of these messages until this transaction ends.
     perform from inbox.message m
