@@ -84,11 +84,13 @@ export function textSearch(text: string, onPart?: () => void): (body: SearchedBo
   const [pattern, doubtful] = [patternOf([...forms, asBytes("utf8")]), patternOf(forms, misread)];
   const inBytes = patternOf([text, asBytes("utf8"), asBytes("utf16le").replace(/\0$/, "")]);
   const readRuns = runReader(Math.min(16, Math.max(4, text.length)));
-  const [everywhere, isWhole] = [new RegExp(pattern, "giu"), onPart && wholeTest(text)];
+  const [everywhere, wholeIn] = [new RegExp(pattern, "giu"), onPart && wholeTest(text)];
   let [isUnread, workLeft] = [false, 0];
   const countIn = (value: string): number => value.match(everywhere)?.length ?? 0;
-  const hasWhole = (value: string): boolean =>
-    value.matchAll(everywhere).some(({ 0: match, index }) => isWhole!(value, index, index + match.length));
+  function hasWhole(value: string): boolean {
+    const isWhole = wholeIn!(value);
+    return value.matchAll(everywhere).some(({ 0: match, index }) => isWhole(index, index + match.length));
+  }
 
   function mayDecode(value: string, depth: number): boolean {
     workLeft -= value.length;

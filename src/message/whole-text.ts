@@ -53,11 +53,20 @@ const continuations: readonly (readonly [text: string, before?: string | undefin
   ],
 ];
 
+/** Numbers that begin an array of JSON or follow another element, and the character after them. The bytes of a Buffer are not such numbers. */
+const numbers = /(?:(?<!"Buffer", ?"data": ?)\[|(?:[\]}"]|true|false|null),)[\d\s,.+eE-]+(?=(.?))/g;
+
+/** In an array of JSON, a comma is never a decimal sign. The result has the same length. */
+const withoutArrayCommas = (value: string): string =>
+  value.replace(numbers, (run, next: string) =>
+    /(?:\]|,\s*["[{tfn])$/.test(run + next) ? run.replaceAll(",", ";") : run,
+  );
+
 /**
- * Returns a function that says whether the match of a text, from `start` to `end` in a value, stands by itself, and not inside a longer
+ * Returns a function that takes a value, and says whether a match of a text, from `start` to `end` in that value, stands by itself, and not inside a longer
  * address, number or word. A text that begins or ends with a sign, such as `@example.com`, may have anything on that side.
  */
-export function wholeTest(text: string): (value: string, start: number, end: number) => boolean {
+export function wholeTest(text: string): (value: string) => (start: number, end: number) => boolean {
   const rules = continuations.filter(([kind]) => new RegExp(kind, "v").test(text));
   const anyOf = (column: 1 | 2): string => rules.flatMap((rule) => rule[column] ?? []).join("|") || "[]";
   const [before, after] = [new RegExp(`(?<=${anyOf(1)})`, "vy"), new RegExp(anyOf(2), "vy")];
@@ -67,8 +76,11 @@ export function wholeTest(text: string): (value: string, start: number, end: num
     String.raw`(?<=[${lengths}])(?<![.\n])(?<=[\x01-\x08\x0e-\x1f][^\0]{0,64})`,
     "vy",
   );
-  return (value, start, end) => {
-    [counted.lastIndex, before.lastIndex, after.lastIndex] = [start, start, end];
-    return counted.test(value) || !(before.test(value) || after.test(value));
+  return (given) => {
+    const value = /^\d+$/.test(text) ? withoutArrayCommas(given) : given;
+    return (start, end) => {
+      [counted.lastIndex, before.lastIndex, after.lastIndex] = [start, start, end];
+      return counted.test(value) || !(before.test(value) || after.test(value));
+    };
   };
 }

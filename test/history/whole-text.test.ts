@@ -31,6 +31,8 @@ const cases: readonly (readonly [string, readonly Payload[], readonly Payload[]]
   ["@example.com", ["ann@example.com"], ["ann@example.com.au"]],
   ["cus_17", ["/cus_17/", "cus_17.pdf", base64("cus_17"), base64("cus_17") + base64('{"id":"cus_170"}')], ["cus_170", "xcus_17", "cus_17_2", "cus_17-b", base64("cus_170")]],
   ["17", ["id=17", "id=17\nname=3D", "a,17,b"], ["16,17,18", "order-17", "170", "17.50", "2017", "2024-01-17"]],
+  ["4711", ['{"userIds":[4711,4712]}', "[1,4711]", "[1.5,-2e3,4711,3]", '["a",1,4711,2,null]', '[[1],4711,2,{"a":1}]', '{"body":"{\\"ids\\":[4711,4712]}"}', `[${"1000,".repeat(5_000)}4711,1]`], ['["4711,50"]', '["a","1,4711",2]', "[4711,50 EUR]", "[14711,4711.5]"]],
+  ["101", ['{"userIds":[101,102]}'], [JSON.stringify(Buffer.from("a green tree in the street"))]],
   ["4711", ["#4711", "4711, 50", '{"a":4711,"b":1}'], ["3f2b8c1e-9a4d-4711-ac21-5d6e7f8a9b01", "4711,50", "1,4711", "INV-4711"]],
   ["C-17", ["C-17", "C-17 - paid"], ["AB-C-17", "C-17-A"]],
   ["3f2b8c1e-9a4d-4711-ac21-5d6e7f8a9b01", ["user-3f2b8c1e-9a4d-4711-ac21-5d6e7f8a9b01-avatar"], []],
@@ -65,6 +67,8 @@ for (const [text, whole, longer] of cases)
 test("a search for a whole text ends for long runs of matches", () => {
   for (const [text, piece] of [
     ["a", "a"],
+    ["4711", "[1,4711,1 "],
+    ["4711", "1,4711,1"],
     ["a@b", "a@b."],
     ["ann@example.com", `x${"_-".repeat(9)}ann@example.com`],
   ] as const)
