@@ -56,6 +56,8 @@ export interface IgnoredMessages {
   readonly leftOut: ApplyCounts;
   /** What the history may lack in that time, such as messages that were ignored before it began. */
   readonly gaps: readonly string[];
+  /** When the history begins, if the cleanup has deleted from it and the range has no start. */
+  readonly start: Date | undefined;
   /** Records the decision, and gives the handler only messages that `wouldRun` has counted. It ends at once if the route is paused. */
   apply(decider: Decider, warn: (text: string) => void): Promise<ApplyReport>;
 }
@@ -139,14 +141,15 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
     await noteProgress(store, decision, { done: counts.applied, left: unapplied });
     return { decision, ...counts, paused, uncounted: confirmed.uncounted };
   }
+  const start = since ? undefined : await startOf(history);
   // A gap stops nothing here, so it must not cost a reading of the whole ledger.
   const gaps = await findGaps(history, {
-    from: since ?? (await startOf(history)),
+    from: since ?? start,
     until: filter.until,
     withIgnored: true,
     sample: 2_000,
   });
-  return { wouldRun, leftOut, gaps, apply };
+  return { wouldRun, leftOut, gaps, start, apply };
 }
 
 /** Yields the messages that the handler should get, each event once, and counts the others. */

@@ -118,6 +118,21 @@ test("a correction ends with 3 if its file lacks a message of --applied-by, but 
   assert.deepEqual(await bookings(), ["a", "b"]);
 });
 
+test("a correction from several files ends with 0 once it has applied all messages of --applied-by", async (t) => {
+  const { open, inbox, correct, bookings, file } = await correcting(t);
+  for (const [id, handlerVersion] of Object.entries({ a: "1", b: "1", c: "1", d: "2" }))
+    await open({ orders: { handlerVersion, handler() {} } })
+      .route("orders")
+      .process(order(id, { payload: lineOf(id).trim() }));
+  const from = (id: string, version = 1): string =>
+    `${correct} --at-most 9 --applied-by ${version} --source ${file(`${id}.ndjson`, lineOf(id))}`;
+  await inbox(0, from("d", 2));
+  assert.match(await inbox(3, from("a")), /2 messages were not corrected/);
+  assert.match(await inbox(3, from("b")), /1 message was not corrected/);
+  for (const id of ["c", "a"]) await inbox(0, from(id));
+  assert.deepEqual(await bookings(), ["d", "a", "b", "c"]);
+});
+
 test("a correction by version is refused only if the cleanup may have deleted messages of that version", async (t) => {
   const { open, inbox, correct, bookings, pool } = await correcting(t);
   const days = { a: 40, b: 35, c: 20, d: 10 };
@@ -155,7 +170,10 @@ test("history apply ends with 0 after a cleanup and an erasure, unless --since a
   await route.processBatch([order("kept"), order("erased", { type: "viewed" })]);
   await admin.erase("shop", { tenant: "", producer: "shop", id: "erased" }, decider);
   const apply = `history apply --module ${shop} --type paid --at-most 9 --why x`;
-  assert.match(await inbox(0, apply), /1 applied, 1 erased/);
+  const begins = /The history begins at 20.*Ask the sender again/;
+  assert.match(await inbox(0, `${apply} --dry-run`), begins);
+  assert.match(await inbox(0, apply), /The history begins.*1 applied, 1 erased/s);
+  assert.doesNotMatch(await inbox(0, `${apply} --since ${new Date().toISOString()}`), begins);
   await inbox(0, apply);
   assert.match(await inbox(3, `${apply} --since 2020-01-01`), /does not reach back/);
 });

@@ -65,7 +65,11 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
   const place = { route: parts.routes.get(name)!, store: await consumer.store(schema), home };
   await refuseUnknownNames(io, place.store);
   const ignored = await findIgnored(place, { from, until, type });
-  const { wouldRun, leftOut, gaps } = ignored;
+  const { wouldRun, leftOut, gaps, start } = ignored;
+  if (start)
+    io.say(
+      `The history begins at ${start.toISOString()}, because the cleanup has deleted the rest. Ask the sender again for messages that were ignored before that.`,
+    );
   if (gaps.length > 0)
     io.say(
       `The history is not complete. ${gaps.join(" ")} Ask the sender again for those that were ignored, or begin later with --since.`,

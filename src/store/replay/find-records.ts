@@ -4,7 +4,7 @@ import type { FingerprintMode } from "../../message/fingerprint.ts";
 import { formerIdentityOf } from "../../message/former-identity.ts";
 import { createIdentityDigest } from "../../message/identity.ts";
 import type { Identity, Message } from "../../message/message.ts";
-import { hexArray } from "../array.ts";
+import { hexArray, textArray } from "../array.ts";
 import { onlyValue, query, type StoreCore } from "../connection.ts";
 import { ignoredDigest, ignoredVersion } from "../ledger/ignored.ts";
 
@@ -114,6 +114,21 @@ export async function countApplied(
   const rows = await query<{ readonly version: string; readonly messages: number }>(store, countSql, values);
   return Object.fromEntries(rows.map(({ version, messages }) => [version, messages]));
 }
+
+/** By scans of the ledger. */
+const uncorrectedSql = `
+select count(*)::float8 from (
+  select m.tenant, m.producer, m.message_id from inbox.ledger m
+   where m.consumer = $1::text and m.processed_at is not null and m.handler_version in (select unnest($3::text::text[]))
+  except all
+  select m.tenant, m.producer, m.message_id from inbox.ledger m where m.consumer = $2::text and m.processed_at is not null) m`;
+
+/** How many messages these versions of the consumer `of` have applied, and the correction `consumer` has not. */
+export const countUncorrected = (
+  store: StoreCore,
+  { of, consumer }: { readonly of: string | undefined; readonly consumer: string },
+  versions: readonly string[],
+): Promise<number> => onlyValue(query(store, uncorrectedSql, [of, consumer, textArray(versions)]));
 
 /** The time of the database. */
 export const databaseTime = (store: StoreCore): Promise<Date> =>
