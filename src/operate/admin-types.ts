@@ -69,7 +69,7 @@ export interface PurgeOptions extends QueueFilter {
 export interface EraseOptions {
   /** Erases a message that is not processed yet, too. It is discarded, and never applied. Default false. */
   readonly discard?: boolean | undefined;
-  /** Those of the result's `doubtfulEffects` that are the message's. An empty list says that none is. An unknown effect, or another message's, is `invalid-option`. */
+  /** Those of the result's `doubtfulEffects` that are the message's. An empty list says that none is. The result lists the others in `dismissedEffects`. An unknown effect is `invalid-option`, and so is another message's unless it is erased. */
   readonly effects?: readonly ErasedEffect[] | undefined;
   /** Counts what would be erased, and erases nothing. Default false. */
   readonly dryRun?: boolean | undefined;

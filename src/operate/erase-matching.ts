@@ -37,7 +37,7 @@ export interface EraseMatchingOptions {
   readonly atMost?: number | undefined;
   /** Erases messages that are not processed yet, too. They are discarded, and never applied. Default false. */
   readonly discard?: boolean | undefined;
-  /** Those of the `doubtful` effects in `left` that belong to the matching messages. An empty list says that none does. */
+  /** Those of the `doubtful` effects in `left` that belong to the matching messages. An empty list says that none does. The result lists the others in `dismissed`. */
   readonly effects?: readonly ErasedEffect[] | undefined;
   /** Says what would be erased and left, and erases nothing. Default false. */
   readonly dryRun?: boolean | undefined;
@@ -73,6 +73,11 @@ export interface ErasedMatching {
   readonly left: readonly stored.EraseLeft[];
   /** The messages and effects that stay, because they have the text only inside a longer address, number or word. */
   readonly skipped: readonly Omit<stored.EraseLeft, "reason">[];
+  /**
+   * The `doubtful` effects that stay because `effects` did not name them, and the messages that may have requested them. They do not
+   * change `isComplete`. To erase such an effect later, name it to `erase` with its message's id.
+   */
+  readonly dismissed: readonly stored.EraseLeft[];
   /** What may match, and is still there. */
   readonly unsearched: EraseUnsearched;
   /** What no erasure removes. */
@@ -181,7 +186,7 @@ const mayMatch = ({ messages, effects, errors, undecoded, unreadable }: Matches,
   effects.keys().some((name) => !own.effects.has(name)) ||
   Object.values(unreadable).some(Boolean);
 
-/** Those of the named effects that may belong to what was found. For a second run, also those that are erased if no message is left. */
+/** Those of the named effects that may belong to what was found. For a later run, also those that are erased. */
 const fittingEffects = (
   [{ store, reachesHistory }, found]: ErasePlan["places"][number],
   named: readonly ErasedEffect[],
@@ -191,7 +196,7 @@ const fittingEffects = (
     const linked = await linkedEffects(tx, { digests, reachesHistory }, named);
     const own = new Set([...found.effects.keys(), ...linked.flatMap((one) => one.effects)]);
     return (await namedEffects(tx, reachesHistory, named)).filter(
-      (one) => own.has(one.digest) || (digests.length === 0 && !one.hasContent),
+      (one) => own.has(one.digest) || !one.hasContent,
     );
   });
 
@@ -225,6 +230,7 @@ export async function carryOutErase(
   const choice = { decision: { kind: "erase", queue: consumer, subject }, discard, dryRun, named };
   const erased: Erased[] = [{ bodies: 0, quarantine: 0, responses: 0, attempts: 0, effects: 0 }];
   const left = new Map<string, stored.EraseLeft>();
+  const dismissed = new Map<string, stored.EraseLeft>();
   const staying: stored.EraseStaying[] = [];
   for (const [place, found] of places) {
     const [messages, effects] = [[...found.messages.values()], [...found.effects.values()]];
@@ -235,6 +241,7 @@ export async function carryOutErase(
       const done = await stored.erasePart(place, { ...part, matching: found.effects }, decider);
       erased.push(done.erased);
       for (const one of done.left) left.set(one.destination ? JSON.stringify(one) : `${left.size}`, one);
+      for (const one of done.dismissed) dismissed.set(JSON.stringify(one), one);
     }
     for (const id of found.inHand)
       left.set(`${left.size}`, { reason: "unprocessed", schema: place.store.schema, id });
@@ -255,6 +262,7 @@ export async function carryOutErase(
     erased: sum(erased),
     left: [...left.values()],
     skipped,
+    dismissed: [...dismissed.values()],
     unsearched,
     staying: sum(staying),
     isComplete,

@@ -9,6 +9,7 @@ import {
   type MessageHandler,
 } from "../../src/index.ts";
 import { runHere } from "../cli/in-process.ts";
+import { project } from "../cli/project.ts";
 import { shop } from "../consumer/support.ts";
 import { ann, email, leftIn } from "./erase-support.ts";
 
@@ -137,6 +138,54 @@ test("a search keeps a message while an effect that was named is not sent", asyn
   await relay();
   assert.equal((await erase(byKey)).code, 3);
   assert.deepEqual([(await erase(`${byKey} --effect mail/receipt/17`)).code, await left()], [0, []]);
+});
+
+const shared = { lanes: 1, transactions: "shared" };
+const receiptsIn = (text: string, heading: string): string[] =>
+  new RegExp(`^${heading}.*`, "m")
+    .exec(text)?.[0]
+    .match(/mail\/receipt\/\w+/g)
+    ?.sort() ?? [];
+
+for (const words of [byId, byKey])
+  test(`erase ${words} lists every doubtful effect, and every one that an answer dismisses`, async (t) => {
+    const { orders, relay, erase, left } = await receipts(t, { protect: idempotent() });
+    const many = Array.from({ length: 40 }, (_, at) => order(`b${at}`, bob));
+    await orders.processBatch([...many, order("17", email)]);
+    await relay();
+    const all = ["17", ...many.map(({ id }) => id)].map((id) => `mail/receipt/${id}`).sort();
+    assert.deepEqual(receiptsIn((await erase(words)).stderr, "Left: Effects"), all);
+    const preview = await erase(`${words} --effect mail/receipt/17 --dry-run`);
+    assert.deepEqual(receiptsIn(preview.stderr, "Dismissed"), all.slice(1));
+    const { code, stdout, stderr } = await erase(`${words} --effect none --json`);
+    assert.deepEqual([code, receiptsIn(stderr, "Dismissed")], [0, all]);
+    assert.match(stdout, /"dismissed(Effects)?":.*"destination":"mail","id":"receipt\/17"/);
+    if (words === byKey) assert.match(stderr, /the id of its message.*: 17\./);
+    assert.deepEqual(await left(), ["inbox.attempt"]);
+    assert.deepEqual([(await erase(`${byId} --effect mail/receipt/17`)).code, await left()], [0, []]);
+  });
+
+test("a search lists the effects that an answer dismisses before it asks", async (t) => {
+  const { orders, relay, url, left } = await receipts(t, shared);
+  await orders.processBatch([...others, order("17", email)]);
+  await relay();
+  const line = "erase --consumer shop --why asked --key 17 --effect none";
+  const said = await project(t, url).inbox(2, line, { answers: ["no"] });
+  assert.ok(receiptsIn(said, "Dismissed").includes("mail/receipt/17"), said);
+  assert.ok((await left()).includes("inbox.inbox_history"));
+});
+
+test("a later run accepts an erased effect, also if only a history knows it", async (t) => {
+  const { orders, relay, erase, left, pool } = await receipts(t, shared, { history: "7d" });
+  await orders.processBatch([...others, order("17", email)]);
+  await orders.process({ ...order("19", email), key: "17", json: { to: email, rejects: true } });
+  await relay();
+  const line = "--key 17 --at-most 2 --effect mail/receipt/17";
+  assert.match((await erase(line)).stderr, /add --discard/);
+  assert.deepEqual([(await erase(`${line} --discard`)).code, await left()], [0, []]);
+  await pool.query("delete from inbox.attempt");
+  for (const words of [line, "19 --producer web --tenant north --effect mail/receipt/17"])
+    assert.equal((await erase(words)).code, 0, words);
 });
 
 test("a message without a kept id is not doubted for the effects of other routes and tenants", async (t) => {

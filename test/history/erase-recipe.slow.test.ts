@@ -39,3 +39,35 @@ test("examples/erasure erases a customer and the request, in a later process", a
   await runExample(t, database, "hourly", hourly, { SHOPIFY_SECRET: "secret" });
   assert.deepEqual((await database.pool.query(kept)).rows, [{ requests: 0, ids: ["1"] }]);
 });
+
+test("examples/erasure erases a message that shared a transaction, and only that customer's receipt", async (t) => {
+  const database = await exampleDatabase(t);
+  await database.pool.query(`create table erasure (contact text primary key);
+    create table receipt (id text primary key, contact text not null);
+    insert into erasure values ('c5@example.com'), ('c6@example.com')`);
+  const receiving = `import pg from "pg";
+    import { defineConsumer, sent, sql, type MessageHandler } from "transactional-inbox";
+    const handler: MessageHandler = (message, { outbox }) => {
+      if (message.id === "6") return undefined;
+      outbox.send({ destination: "email", id: "r" + message.id, json: {} });
+      return sql\`insert into receipt values (\${"r" + message.id}, \${(message.json() as { to: string }).to})\`;
+    };
+    const shop = defineConsumer({
+      name: "shop",
+      pool: (url) => new pg.Pool({ connectionString: url }),
+      maxTransactionMs: 60_000,
+      routes: { shopify: { history: "30d", lanes: 1, transactions: "shared", handler } },
+      destinations: { email: { history: "30d", deliver: () => sent() } },
+    });
+    const orders = [..."12345678"].map((id) => ({ producer: "web", id, json: { to: "c" + id + "@example.com" } }));
+    await shop.route("shopify").processBatch(orders);
+    await shop.runDue({ timeLimitMs: 120_000 });
+    await shop.close();`;
+  await runExample(t, database, "receiving", receiving, {});
+  const sharing = `select from ${database.schema}.ledger where message_id in ('5', '6', '7') group by processed_at`;
+  assert.equal((await database.pool.query(sharing)).rowCount, 1);
+  await runExample(t, database, "hourly", hourly, { SHOPIFY_SECRET: "secret" });
+  const erased = `select (select count(*)::int from erasure) as requests,
+                         array(select message_id from ${database.schema}.inbox_history where headers is null order by 1) as ids`;
+  assert.deepEqual((await database.pool.query(erased)).rows, [{ requests: 0, ids: ["5", "6", "r5"] }]);
+});

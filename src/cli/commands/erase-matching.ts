@@ -35,21 +35,25 @@ export async function eraseBySearch(io: Io, options: SearchOptions): Promise<voi
     )
       throw new UsageError(`No tenant ${JSON.stringify(tenant)} is known here. Nothing was erased.`);
     const fit = counted(count, "message matches", "messages match");
+    const [choice, withSchema] = [{ ...options, effects: options.effect }, plan.places.length > 1];
+    const asks = atMost === undefined && !dryRun;
+    const preview =
+      asks && choice.effects && (await carryOutErase(plan, decider, { ...choice, dryRun: true }));
+    for (const line of preview ? linesOf(preview.dismissed, dismissals, withSchema) : []) io.say(line);
     if (atMost !== undefined || !dryRun)
       await confirmAtMost(io, atMost, { fit, count, verb: "erase", refused: "Nothing was erased." });
     // The answer may have taken long. Only what was counted is erased, but the result must be true now.
-    const now = atMost === undefined && !dryRun ? await planErase(stores, consumer, plan.search) : plan;
+    const now = asks ? await planErase(stores, consumer, plan.search) : plan;
     const matchedSince = now.counted.difference(plan.counted).size;
-    const choice = { ...options, effects: options.effect };
     const done = await carryOutErase({ ...plan, unsearched: now.unsearched }, decider, choice);
     const result = matchedSince === 0 ? done : { ...done, matchedSince, isComplete: false };
     if (json) io.print(JSON.stringify(result));
-    const { lacksHistoryRights: _, doubtfulEffects: __, ...counts } = result.erased;
+    const { lacksHistoryRights: _, doubtfulEffects: __, dismissedEffects: ___, ...counts } = result.erased;
     const rows = countsOf(counts);
     io.say(
       `${fit}. ${dryRun ? "Would erase" : "Erased"} ${rows === "" ? "nothing" : `these rows: ${rows}`}.`,
     );
-    for (const line of [...leftLines(result, plan.places.length > 1), ...otherLines(result)]) io.say(line);
+    for (const line of [...leftLines(result, withSchema), ...otherLines(result)]) io.say(line);
     if (matchedSince > 0)
       io.say(
         `Left: ${counted(matchedSince, "more message matches", "more messages match")} since the count. Erase again.`,
@@ -62,29 +66,45 @@ export async function eraseBySearch(io: Io, options: SearchOptions): Promise<voi
 export const doubtfulText =
   "Left: Effects that may be this customer's or another's. Run it again with --effect for each that is this customer's, or with --effect none";
 
-/** A line with the first 20 names. */
-export const listed = (text: string, names: readonly string[]): string =>
-  `${text}: ${showList(names, 20)}${names.length > 20 ? ", which --json lists" : ""}.`;
+export const dismissedText =
+  "Dismissed: Effects that may be this customer's, and stay because --effect does not name them";
 
-const reasons: Readonly<Record<EraseLeft["reason"] | "skipped", string>> = {
-  unprocessed: "Left: Messages that are not processed yet. Wait, or add --discard to never process them",
-  "effects-unsent": "Left: Messages whose effects are not sent yet",
-  unsent: "Left: Effects that are not sent yet. Wait, or cancel or discard them, and then erase again",
-  "effects-doubtful": "Left: Messages that may have requested the following effects",
-  doubtful: doubtfulText,
-  skipped: "Skipped, because the text is only part of a longer address, number or word",
+/** The heading of each kind of line, and how many names it shows. The operator answers for doubtful effects, so those lists are never cut. */
+type Headings = Readonly<Record<string, readonly [text: string, most?: number]>>;
+
+const dismissals: Headings = {
+  doubtful: [dismissedText, Infinity],
+  "effects-doubtful": [
+    "To erase such an effect later, give --effect with the id of its message, which is among these",
+    Infinity,
+  ],
 };
 
-const leftLines = ({ left, skipped }: ErasedMatching, withSchema: boolean): readonly string[] =>
-  Object.entries(reasons).flatMap(([reason, text]) => {
-    const names = (reason === "skipped" ? skipped : left.filter((one) => one.reason === reason)).map(
-      ({ schema, destination, id, entry }) => {
+const reasons: Pick<Headings, EraseLeft["reason"] | "skipped"> = {
+  unprocessed: ["Left: Messages that are not processed yet. Wait, or add --discard to never process them"],
+  "effects-unsent": ["Left: Messages whose effects are not sent yet"],
+  unsent: ["Left: Effects that are not sent yet. Wait, or cancel or discard them, and then erase again"],
+  "effects-doubtful": ["Left: Messages that may have requested the following effects"],
+  doubtful: [doubtfulText, Infinity],
+  skipped: ["Skipped, because the text is only part of a longer address, number or word"],
+};
+
+const leftLines = ({ left, skipped, dismissed }: ErasedMatching, withSchema: boolean): readonly string[] => [
+  ...linesOf([...left, ...skipped], reasons, withSchema),
+  ...linesOf(dismissed, dismissals, withSchema),
+];
+
+const linesOf = (all: readonly Partial<EraseLeft>[], headings: Headings, withSchema: boolean): string[] =>
+  Object.entries(headings).flatMap(([reason, [text, most = 20]]) => {
+    const names = all
+      .filter((one) => (one.reason ?? "skipped") === reason)
+      .map(({ schema, destination, id, entry }) => {
         const name =
           id === undefined ? `entry ${entry}` : cell(destination ? `${destination}/${id}` : id, Infinity);
         return withSchema ? `${name} in ${schema}` : name;
-      },
-    );
-    return names.length === 0 ? [] : [listed(text, names)];
+      });
+    const rest = names.length > most ? ", which --json lists" : "";
+    return names.length === 0 ? [] : [`${text}: ${showList(names, most)}${rest}.`];
   });
 
 function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] {

@@ -26,7 +26,7 @@ import { digestsOf, type EraseSearch, type Match, type Place } from "./find-to-e
 export interface EraseLeft {
   /**
    * `unprocessed`: the message waits or is in quarantine, and `discard` was not set. `effects-unsent`: one of its effects is not sent yet.
-   * `unsent`: it is such an effect. `effects-doubtful`: an effect may be this message's or another's, and `effects` was not set.
+   * `unsent`: it is such an effect. `effects-doubtful`: an effect may be this message's or another's.
    * `doubtful`: it is such an effect.
    */
   readonly reason: "unprocessed" | "effects-unsent" | "unsent" | "effects-doubtful" | "doubtful";
@@ -86,7 +86,7 @@ export const erasePart = (
   { store, reachesHistory }: Place,
   { messages, effects, errors, matching, named, decision: decided, discard, dryRun }: Part,
   decider: Decider,
-): Promise<{ readonly erased: Erased; readonly left: readonly EraseLeft[] }> =>
+): Promise<{ readonly erased: Erased } & Record<"left" | "dismissed", readonly EraseLeft[]>> =>
   erasing(store, async (connection) => {
     const digests = digestsOf(messages);
     const entries = messages.flatMap(({ digest, entry }) => (digest === undefined ? (entry ?? []) : []));
@@ -108,8 +108,8 @@ export const erasePart = (
       ...entry.digests.split(" ").slice(entry.isConflict ? 1 : 0),
     ];
     const isLeft = ({ digest }: { readonly digest: string }): boolean => !matching.has(digest);
-    for (const one of requested.filter((one) => one.doubtful.some(isLeft)))
-      for (const digest of one.messages) kept.set(digest, "effects-doubtful");
+    const doubted = new Set(requested.flatMap((one) => (one.doubtful.some(isLeft) ? one.messages : [])));
+    for (const digest of named ? [] : doubted) kept.set(digest, "effects-doubtful");
     for (const { id } of unsent) kept.set(messageOfEffect(id), "effects-unsent");
     for (const one of requested.filter((one) => one.effects.some((effect) => isUnsent.has(effect))))
       for (const digest of one.messages) kept.set(digest, "effects-unsent");
@@ -149,6 +149,12 @@ export const erasePart = (
     for (const sql of errors.length > 0 ? eraseErrorsSql : [])
       attempts += (await connection.rows(sql, [textArray(errors)])).length;
     const { schema } = store;
+    const doubtful = requested
+      .flatMap((one) => one.doubtful.filter(isLeft))
+      .map(({ destination, id }): EraseLeft => ({ reason: "doubtful", schema, destination, id }));
+    const requesters = messages
+      .filter((one) => digestsOf([one]).some((digest) => doubted.has(digest)))
+      .map(({ id }): EraseLeft => ({ reason: "effects-doubtful", schema, id }));
     const left = [
       ...messages.flatMap(({ digest, entry, id }): EraseLeft[] => {
         const reason = (digest ?? entry) && kept.get(digest ?? entry);
@@ -157,11 +163,13 @@ export const erasePart = (
       ...[...unsent, ...bundled.map(({ queue, id }) => ({ destination: queue.slice(1), id }))].map(
         ({ destination, id }): EraseLeft => ({ reason: "unsent", schema, destination, id }),
       ),
-      ...requested
-        .flatMap((one) => one.doubtful.filter(isLeft))
-        .map(({ destination, id }): EraseLeft => ({ reason: "doubtful", schema, destination, id })),
+      ...(named ? [] : doubtful),
     ];
-    const result = { erased: { ...erased, attempts }, left };
+    const result = {
+      erased: { ...erased, attempts },
+      left,
+      dismissed: named ? [...requesters, ...doubtful] : [],
+    };
     return dryRun ? undone(result) : result;
   });
 

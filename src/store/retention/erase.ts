@@ -48,6 +48,8 @@ export interface Erased {
   readonly history?: number;
   /** The effects that were left, because they may be another message's. Name this message's in `effects`. Missing if none. */
   readonly doubtfulEffects?: readonly ErasedEffect[];
+  /** The doubtful effects that stay because `effects` did not name them. A later call can still name them. Missing if none. */
+  readonly dismissedEffects?: readonly ErasedEffect[];
   /** Set if the database role may not read and update the table `inbox_history`, so that the message may still be there. */
   readonly lacksHistoryRights?: true;
 }
@@ -112,8 +114,8 @@ const isDerived = "left(e.message_id, 33) in (select d || '-' from unnest($1::te
 const isEffect = `starts_with(e.queue, '>') and (${isDerived} or e.digest ${among("$2")})`;
 
 /** By a range of `inbox_history_time`, because the queue of each destination begins with ">". */
-const inEffectHistory = `e.consumer >= '>' and e.consumer < '?' and e.headers is not null`;
-const isKeptEffect = `${inEffectHistory} and (${isDerived} or e.digest ${among("$2")})`;
+const inEffectHistory = "e.consumer >= '>' and e.consumer < '?'";
+const isKeptEffect = `${inEffectHistory} and e.headers is not null and (${isDerived} or e.digest ${among("$2")})`;
 
 const hasBody =
   "(e.payload is not null or e.headers <> '{}' or coalesce(e.last_error, e.message_key, e.message_type) is not null)";
@@ -130,7 +132,7 @@ select ${hexOf("e.digest")} as digest, e.tenant, e.producer, bool_or(e.holds) as
           from (select e.queue, ${effectName}, ${hasBody} as holds from inbox.waiting e
                 union all select e.queue, ${effectName}, ${hasReason} from inbox.quarantine e
                 union all select e.queue, ${effectName}, ${hasAnswer} from inbox.attempt e
-                ${reachesHistory ? `union all select e.consumer, ${effectName}, true from inbox.inbox_history e where ${inEffectHistory}` : ""}) e) e
+                ${reachesHistory ? `union all select e.consumer, ${effectName}, e.headers is not null from inbox.inbox_history e where ${inEffectHistory}` : ""}) e) e
  where e.named or ${isEffect}
  group by e.queue, ${effectName}`;
 
@@ -293,14 +295,15 @@ async function eraseIn(
   const linked = await linkedEffects(connection, message, effects);
   const own = new Set(linked.flatMap((one) => one.effects));
   // A history may outlast the time of an effect's request. Other tenants and consumers may use the same id.
-  const named = (await namedEffects(connection, reachesHistory, effects)).filter(
+  const stored = await namedEffects(connection, reachesHistory, effects);
+  const named = stored.filter(
     ({ digest, hasTime, tenant, producer, isOfConsumer }) =>
       own.has(digest) ||
       (!hasTime &&
         ["", identity.tenant].includes(tenant) &&
         (!isOfConsumer || producer === familyOf(consumer))),
   );
-  refuseOtherEffects(effects, named);
+  refuseOtherEffects(effects, [...named, ...stored.filter((one) => !one.hasContent)]);
   const targets = { ...message, effects: [...own, ...named.map((one) => one.digest)] };
   const unsent = await unsentEffects(connection, targets);
   if (unsent.length > 0) {
@@ -315,7 +318,7 @@ async function eraseIn(
   const doubtfulEffects = [...doubtful.values()].map(({ destination, id }) => ({ destination, id }));
   return {
     ...(await eraseLocked(connection, { ...targets, decision }, locked)),
-    ...(doubtful.size > 0 && { doubtfulEffects }),
+    ...(doubtful.size > 0 && (effects ? { dismissedEffects: doubtfulEffects } : { doubtfulEffects })),
     ...(!reachesHistory && { lacksHistoryRights: true }),
   };
 }
@@ -394,7 +397,8 @@ export async function storedEffects(
 
 /**
  * The effects of messages, for each transaction. An effect with an id of its own is tied to its message only by the time of that transaction.
- * If that fits other messages too, the effect is doubtful until the operator has `named` those of these messages, which may be none.
+ * If that fits other messages too, the effect is doubtful unless the operator has `named` it. An erasure never passes over a doubtful effect
+ * in silence: it reports each as left, or as dismissed if the operator has answered with a list, which may be empty.
  */
 export async function linkedEffects(
   connection: Connection,
@@ -411,7 +415,7 @@ export async function linkedEffects(
     const possible = effects
       .flatMap((digest) => stored.get(digest) ?? [])
       .filter(({ tenant }) => !tenant || tenants.includes("") || tenants.includes(tenant));
-    const doubtful = named ? [] : possible.filter((one) => one.hasContent && !one.isDerived);
+    const doubtful = possible.filter((one) => one.hasContent && !one.isDerived && !one.isNamed);
     return { messages, effects: possible.flatMap((one) => (one.isNamed ? one.digest : [])), doubtful };
   });
 }
