@@ -35,7 +35,7 @@ export default tseslint.config(
     },
   },
   {
-    files: ["test/**", "bench/**"],
+    files: ["test/**", "bench/**", "examples/**/*.test.ts"],
     rules: {
       // node:test returns promises that the runner itself waits for.
       "@typescript-eslint/no-floating-promises": [

@@ -68,6 +68,7 @@ export const eachPush: Readonly<Record<"guards" | "wider", readonly string[]>> =
     // Route destinations and failure routes.
     "consumer/route-destinations.",
     "consumer/failure-routes.",
+    "examples/dunning.",
     // Each form of the console, in Chromium.
     "console/forms.",
     // The second Kafka client, and the usual setup of each other broker.

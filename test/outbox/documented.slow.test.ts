@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { exampleDatabase, examplesOf, inlineCodeOf, runExample } from "../support/run-example.ts";
 
 const [shop = ""] = examplesOf("docs/outbox.md");
-const [placeOrder = "", reminders = ""] = examplesOf("docs/advanced/effects.md");
+const [placeOrder = ""] = examplesOf("docs/advanced/effects.md");
 const ledger = examplesOf("docs/advanced/destinations.md").find((text) => text.includes("inboxDestination"))!;
 
 const pay = `
@@ -36,33 +36,6 @@ test("the consumer of docs/outbox.md sends one mail for an order, from its handl
     "duplicate",
     "smtp://here: Your order o2, to bob@example.com",
   ]);
-});
-
-test("an example of docs/advanced/effects.md reminds only of unpaid invoices, in whichever order the events come", async (t) => {
-  const database = await exampleDatabase(t);
-  await database.pool.query("create table dunning (invoice text primary key, due timestamptz, paid boolean)");
-  const events = `
-    import pg from "pg";
-    import { defineConsumer, sent } from "transactional-inbox";
-    const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-    const routes = { invoices: { validate: Invoice, handler: remind } };
-    const billing = defineConsumer({ name: "billing", pool, routes, destinations: { email: { validate: Mail, deliver: () => sent() } } });
-    for (const [type, invoice, days] of [
-      ["issued", "a", 1], ["extended", "a", 9], ["issued", "b", 1], ["paid", "b"],
-      ["paid", "c"], ["issued", "c", 1], ["extended", "d", 9], ["issued", "d", 1], ["issued", "e", -3],
-    ]) {
-      const due = days && new Date(Date.now() + days * 86_400_000);
-      const payload = JSON.stringify({ invoice, due, to: "ann@example.com" });
-      await billing.route("invoices").process({ producer: "shop", id: type + invoice, type, payload });
-    }
-    const { rows } = await pool.query(
-      "select message_id || ' ' || coalesce(due_at > now() + interval '8 days', false) as line from waiting order by 1");
-    console.log(rows.map(({ line }) => line).join());
-    await pool.end();`;
-  assert.equal(
-    await runExample(t, database, "outbox", reminders + events, {}),
-    "reminder/a true,reminder/d true,reminder/e false\n",
-  );
 });
 
 /** A consumer whose handler requests one effect for each order. */
