@@ -25,6 +25,7 @@ const narrow = [
   "reserves",
   "repaired_digest",
   "previous_id",
+  "form",
 ];
 
 /** These indexes hold only failures and decisions, and some statements read all those of a queue on purpose. */
