@@ -72,6 +72,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   ],
   testing: [
     "consumer",
+    "queue/scheduled-call",
     "webhooks",
     "brokers",
     "relay",
@@ -349,7 +350,9 @@ const clockReaders: Readonly<Record<string, string>> = {
   "webhooks/receiver": "signatures hold the time of day",
   "doctor/doctor": "compares this clock with the database's",
   "observe/id-watch": "only warns",
+  "outbox/check-effect": "turns the application's date into a delay, which the database counts",
   "testing/signed-request": "signatures hold the time of day",
+  "testing/test-kit": "tells a test the time from which its dates count",
 };
 
 test("no machine's wall clock decides anything: leases, windows and schedules are the database's", () => {

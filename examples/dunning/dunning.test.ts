@@ -85,6 +85,8 @@ test("the reminder waits for a payment that fails and goes to quarantine", async
   try {
     assert.equal((await stripeSends("invoice.paid")).status, 500);
     await advance("2h");
+    // This skips the three days in which a stored webhook is retried.
+    await kit.drain();
   } finally {
     await kit.pool.query("alter table invoice drop constraint broken");
   }

@@ -73,8 +73,10 @@ export function readEffect(
   const fault = nearMissIn(input, fields) ?? (checkIdentity(candidate) ?? checkContent(candidate))?.text;
   if (fault !== undefined) throw invalid(id, fault.replace("The message has", "It has"));
   const delayMs = delayOf(id, input, clock);
-  const time = input.time ?? dueTime(input.notBefore, delayMs, clock);
-  checkLifetimeMs(id, lifetimeMs);
+  // Without a time, the database dates it. That would miss the kit's time, and be a moment off `notBefore`, which at midnight is another day.
+  const byKit = clock?.aheadMs ? new Date(Date.now() + clock.aheadMs + (delayMs ?? 0)) : undefined;
+  const time = input.time ?? (delayMs === undefined ? undefined : input.notBefore) ?? byKit;
+  checkMs(id, "lifetimeMs", lifetimeMs);
   return {
     destination,
     tenant: tenant ?? "",
@@ -178,20 +180,10 @@ function delayOf(id: unknown, input: Omit<EffectInput, "id">, clock: Clock | und
   );
 }
 
-/** Returns the time of an effect that has none, or `undefined` to let the database date it. */
-function dueTime(notBefore: Date | undefined, delayMs: number | undefined, clock?: Clock): Date | undefined {
-  // The database would be a moment off, which at midnight is another day.
-  if (notBefore !== undefined && delayMs !== undefined) return notBefore;
-  return clock?.aheadMs ? new Date(Date.now() + clock.aheadMs + (delayMs ?? 0)) : undefined;
-}
-
 /** A negative number is a time that has passed, such as a due date less now. */
-function checkLifetimeMs(id: unknown, value: number | undefined): void {
+function checkMs(id: unknown, field: string, value: number | undefined): void {
   if (value === undefined || (typeof value === "number" && value > -Infinity && value <= longestMs)) return;
-  throw invalid(
-    id,
-    `lifetimeMs must be a number of milliseconds, at most 100 years, not ${showValue(value)}.`,
-  );
+  throw invalid(id, `${field} must be a number of milliseconds, at most 100 years, not ${showValue(value)}.`);
 }
 
 const invalid = (id: unknown, why: string, what = "sent"): InboxError =>

@@ -24,6 +24,8 @@ export interface ScheduledCallParts {
   readonly everyMs: number | undefined;
   /** Whether relays also wait for effects that another relay has, until that one sends them or its leases run out. */
   readonly waitsForOthers?: boolean;
+  /** How often it looks whether its work is done, in milliseconds. Default 10. */
+  readonly lookEveryMs?: number;
   /** Called for each schema that a worker or a relay serves, once its ids may be cleaned up. */
   readonly onServed?: (store: StoreCore, log: Log) => void;
 }
@@ -31,7 +33,6 @@ export interface ScheduledCallParts {
 /** The part of the time limit that is kept for rolling back and giving back, and its upper bound. */
 const closingShare = 0.2;
 const longestClosingMs = 3_000;
-const lookEveryMs = 10;
 
 /** The rule of `timeLimitMs` and `everyMs`. */
 export const aCallTime = aWholeNumber(100, 86_400_000);
@@ -71,7 +72,7 @@ export class ScheduledCall {
   /** Resolves when `isDone` says so, or when nothing more may begin. Rejects if `isDone` does. */
   async until(budget: TimeBudget, isDone: () => boolean | Promise<boolean>): Promise<void> {
     while (!budget.isUsedUp() && !(await isDone()))
-      await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
+      await new Promise((resolve) => setTimeout(resolve, this.#given.lookEveryMs ?? 10));
   }
 
   /** Resolves as the work does. Rejects at the time limit: the work then ends by itself, and its leases run out. */

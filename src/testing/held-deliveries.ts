@@ -1,39 +1,36 @@
-import { errorToLog } from "../message/error-text.ts";
+import { hasCode } from "../errors.ts";
+import type { Processed } from "../message/outcome.ts";
+import { onlyValue, query } from "../store/connection.ts";
+import type { UsedConsumers } from "./used-consumers.ts";
 import type { Tried } from "./waiting-rows.ts";
 
-/** Why a delivery is not settled, and when its broker or sender would repeat it. */
-export interface Unsettled extends Pick<Tried, "error" | "dueInMs"> {
-  /** Whether the handler has returned `retryIn`. */
-  readonly isAsked?: boolean;
-}
+/** Whether a delivery is settled. If not: why, and when its broker or sender would repeat it. */
+export type Answer = Pick<Processed, "settle" | "retryAfterMs"> & Pick<Tried, "error">;
 
-/** A delivery that its broker or sender would repeat. */
-export interface Delivery {
+/** A delivery that has failed. The counts leave out its first failure. */
+interface Held extends Tried {
   /** Later deliveries with the same `line` wait for it. */
-  readonly line?: string | undefined;
-  /** Delivers it again. Resolves with `undefined` if it is settled. */
-  readonly again: () => Promise<Unsettled | undefined>;
+  readonly line: string | undefined;
+  readonly again: () => Promise<Answer>;
+  readonly dueAt: number;
 }
 
-/** `dueAt` is by the kit's time. The counts leave out the first delivery. */
-type Held = Delivery & Tried & { readonly dueAt: number };
+const attemptsSql = "select count(digest)::int from inbox.attempt where not starts_with(queue, '>')";
 
-/** Stands in for the brokers and senders of a test. */
+/** The deliveries that their brokers or senders would repeat. */
 export class HeldDeliveries {
-  readonly #now: () => number;
-  readonly #countAttempts: () => Promise<number>;
+  readonly #used: UsedConsumers;
   readonly #held = new Set<Held>();
+  readonly #now = (): number => performance.now() + this.#used.clock.aheadMs;
 
-  /** `countAttempts`: how many attempts all messages have used. A webhook's response does not tell whether it has used one. */
-  constructor(now: () => number, countAttempts: () => Promise<number>) {
-    this.#now = now;
-    this.#countAttempts = countAttempts;
+  constructor(used: UsedConsumers) {
+    this.#used = used;
   }
 
-  /** Keeps a delivery that has failed. */
-  hold(delivery: Delivery, why: Unsettled): void {
-    const dueAt = this.#now() + why.dueInMs;
-    this.#held.add({ ...delivery, ...why, dueAt, attempts: 0, freeTries: 0, isInOutage: false });
+  /** Keeps a delivery, unless its first answer has settled it. */
+  hold({ settle, retryAfterMs: dueInMs = 0 }: Answer, again: Held["again"], line?: string): void {
+    const untried = { attempts: 0, freeTries: 0, isInOutage: false };
+    if (settle !== "ack") this.#held.add({ line, again, dueInMs, dueAt: this.#now() + dueInMs, ...untried });
   }
 
   /** Returns the first delivery of each line. */
@@ -42,28 +39,35 @@ export class HeldDeliveries {
     return [...lines.values()].map(([one]) => ({ ...one!, dueInMs: one!.dueAt - this.#now() }));
   }
 
-  /** Repeats each delivery that is due, or each one, unless an earlier one of its line stays unsettled. */
-  async repeat(which: "due" | "all"): Promise<void> {
-    const blocked = new Set<string | undefined>();
-    for (const one of [...this.#held]) {
-      if (one.line !== undefined && blocked.has(one.line)) continue;
-      if (which === "all" || one.dueAt <= this.#now()) await this.#repeat(one);
-      if (this.#held.has(one)) blocked.add(one.line);
+  /** Repeats deliveries, unless an earlier one of their line stays unsettled. Resolves with how many are settled. */
+  async repeat(which: "due" | "all"): Promise<number> {
+    const all = [...this.#held];
+    const blocked = new Set<unknown>();
+    for (const one of all) {
+      if (!blocked.has(one.line ?? one) && (which === "all" || one.dueAt <= this.#now()))
+        await this.#try(one);
+      if (this.#held.has(one)) blocked.add(one.line ?? one);
     }
+    return all.filter((one) => !this.#held.has(one)).length;
   }
 
-  async #repeat(one: Held): Promise<void> {
-    const before = await this.#countAttempts();
-    const why = await one
-      .again()
-      .catch((error): Unsettled => ({ error: errorToLog(error), dueInMs: one.dueInMs }));
-    if (why === undefined) return void this.#held.delete(one);
-    const counts = (await this.#countAttempts()) > before;
-    Object.assign(one, why, {
-      dueAt: this.#now() + why.dueInMs,
+  async #try(one: Held): Promise<void> {
+    const before = await this.#attempts();
+    const answer = await one.again().catch((error: unknown): Answer => ({ settle: "retry", error }));
+    if (answer.settle === "ack") return void this.#held.delete(one);
+    // A webhook's response does not tell whether it has used an attempt.
+    const counts = (await this.#attempts()) !== before;
+    Object.assign(one, {
+      error: answer.error ?? "It is busy.",
+      dueAt: this.#now() + (answer.retryAfterMs ?? one.dueInMs),
       attempts: one.attempts + Number(counts),
       freeTries: counts ? 0 : one.freeTries + 1,
-      isInOutage: !counts && why.isAsked !== true,
+      isInOutage: !counts && !hasCode(answer.error, "handler-deferred"),
     });
+  }
+
+  async #attempts(): Promise<string> {
+    const stores = await this.#used.stores();
+    return (await Promise.all(stores.map((store) => onlyValue<number>(query(store, attemptsSql))))).join();
   }
 }

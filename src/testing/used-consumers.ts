@@ -12,22 +12,17 @@ import { migrate } from "../store/schema/install.ts";
 import { KitClock } from "./kit-clock.ts";
 import { checkDeclared, onDatabase, type OnDatabase } from "./on-database.ts";
 import { takeSnapshot } from "./snapshot.ts";
-import { isEffect, type WaitingRow } from "./waiting-rows.ts";
+import type { WaitingRow } from "./waiting-rows.ts";
 
-/** Returns the producer of a consumer's effects. */
-export const producerOf = (consumer: Consumer): string =>
-  definitionOf(consumer).outbox?.producer ?? consumer.name;
+const producerOf = (one: Consumer): string => definitionOf(one).outbox?.producer ?? one.name;
 
 /** Whether a row is an effect that the relay of this consumer sends. */
-export const isSentBy = (sender: Consumer | undefined, row: WaitingRow): boolean =>
-  sender !== undefined &&
-  isEffect(row) &&
-  row.producer === producerOf(sender) &&
-  Object.hasOwn(definitionOf(sender).destinations ?? {}, row.queue.slice(1));
+export const isSentBy = (sender: Consumer | undefined, { producer, destination = "" }: WaitingRow): boolean =>
+  producer === (sender && producerOf(sender)) && destination in (definitionOf(sender!).destinations ?? {});
 
 /** The declared consumers of a kit, and the schemas in which they store. */
 export class UsedConsumers {
-  readonly clock: KitClock;
+  readonly clock = new KitClock();
   readonly #pool: Pool;
   readonly #url: string;
   readonly #store: StoreCore;
@@ -39,7 +34,6 @@ export class UsedConsumers {
     this.#pool = pool;
     this.#url = url;
     this.#store = store;
-    this.clock = new KitClock(store);
   }
 
   /** See `TestKit.use`. */
@@ -59,7 +53,7 @@ export class UsedConsumers {
     const original = clockOf(definitionOf(given));
     // A copy from another kit keeps the time of that kit.
     if (!(original instanceof KitClock)) this.clock.originals.add(original);
-    this.clock.share();
+    this.clock.set();
     this.#used.push(used);
     await openPartsOf(used.consumer);
     return used.consumer;
@@ -109,8 +103,10 @@ export class UsedConsumers {
     const routes = new Map<string, OpenRoute>();
     for (const { parts, store } of await this.served())
       for (const row of rows) {
-        const isOwn = row.queue === parts.definition.name && row.store.schema === store.schema;
-        const route = isOwn ? parts.routeOf(row.source) : undefined;
+        const route =
+          row.queue === parts.definition.name && row.store.schema === store.schema
+            ? parts.routeOf(row.source)
+            : undefined;
         if (route !== undefined) routes.set(`${route.name} ${row.queue}`, route);
       }
     return [...routes.values()];
@@ -124,12 +120,12 @@ export class UsedConsumers {
   /** Stops the consumers, empties the schemas that `use` has made, and returns to the real time. */
   async reset(): Promise<void> {
     await this.stop();
-    this.clock.reset();
+    this.clock.set(0);
     for (const restore of this.#restores) await restore();
   }
 
   async close(): Promise<void> {
-    this.clock.reset();
+    this.clock.set(0);
     await Promise.all(this.#used.map(({ close }) => close().catch(ignore)));
   }
 }

@@ -13,42 +13,38 @@ export interface Tried {
   readonly freeTries: number;
   /** Whether its last failure has used no attempt, and was not a `retryIn`. */
   readonly isInOutage: boolean;
-  readonly error: string | undefined;
+  readonly error?: unknown;
 }
 
 /** A message, an effect or a bundle of effects that is neither done nor in quarantine. */
-export interface WaitingRow extends Tried {
+export interface WaitingRow
+  extends Tried, Readonly<Record<"position" | "queue" | "source" | "producer", string>> {
   readonly store: StoreCore;
-  readonly position: string;
   /** Unique in the kit's database. */
   readonly id: string;
-  readonly queue: string;
-  readonly source: string;
-  readonly producer: string;
+  /** `undefined` for a message. */
+  readonly destination: string | undefined;
   /** `put-off`: a message from the outbox that waits for an earlier message with its key. */
   readonly state: "ready" | "scheduled" | "behind" | "put-off";
   readonly expiresInMs: number | undefined;
   readonly failedAt: string | undefined;
 }
 
-const inMs = (time: string): string => `(extract(epoch from ${time} - statement_timestamp()) * 1000)::float8`;
-
 const rowsSql = `
-select w.position::text, queue, source, producer, case when ${awaitsEarlier} then 'put-off' else state end as state,
-       coalesce(${inMs("due_at")}, 0) as "dueInMs", ${inMs("expires_at")} as "expiresInMs", attempts, last_error as error,
-       last_failed_at::text as "failedAt", deferrals > 0 or last_code in ('consumer-failing', 'webhook-failing') is true as "isInOutage"
+select position::text, queue, substring(queue from '^>(.*)') as destination, source, producer, attempts, last_error as error,
+       case when ${awaitsEarlier} then 'put-off' else state end as state, last_failed_at::text as "failedAt",
+       coalesce(date_part('epoch', due_at - statement_timestamp()) * 1000, 0) as "dueInMs",
+       date_part('epoch', expires_at - statement_timestamp()) * 1000 as "expiresInMs",
+       deferrals > 0 or last_code in ('consumer-failing', 'webhook-failing') is true as "isInOutage"
   from inbox.waiting w where state in ('ready', 'scheduled', 'behind')
 union all
-select position::text, queue, '', (producers::text[])[1], 'ready', 0, null, 0, null, null, false from inbox.effect_bundle
+select position::text, queue, substr(queue, 2), '', (producers::text[])[1], 0, null, 'ready', null, 0, null, false from inbox.effect_bundle
 order by 1`;
 
 const hurrySql = `
 update inbox.waiting set due_at = statement_timestamp()
  where position = any (array(select position from inbox.waiting
                               where position = any ($1::text::bigint[]) and due_at > statement_timestamp() for update skip locked))`;
-
-/** Whether a row is an effect. */
-export const isEffect = ({ queue }: WaitingRow): boolean => queue.startsWith(">");
 
 /** Returns a function that reads what waits in these schemas. It counts the free tries since its first call. */
 export function watchWaiting(stores: () => Promise<readonly StoreCore[]>): () => Promise<WaitingRow[]> {
@@ -60,12 +56,8 @@ export function watchWaiting(stores: () => Promise<readonly StoreCore[]>): () =>
         const id = `${store.schema} ${row.position}`;
         const { attempts = 0, freeTries = 0, failedAt } = seen?.get(id) ?? {};
         const hasFailed = seen !== undefined && row.failedAt !== failedAt && row.state !== "put-off";
-        rows.set(id, {
-          ...row,
-          store,
-          id,
-          freeTries: row.attempts === attempts ? freeTries + Number(hasFailed) : 0,
-        });
+        const tries = row.attempts === attempts ? freeTries + Number(hasFailed) : 0;
+        rows.set(id, { ...row, store, id, freeTries: tries });
       }
     seen = rows;
     return [...rows.values()];
