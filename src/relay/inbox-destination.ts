@@ -11,6 +11,7 @@ import { sentAt } from "../message/sent-at.ts";
 import { checkStore } from "../store/check-store.ts";
 import type { NotNew } from "../store/ledger/claim.ts";
 import { accept } from "../store/queue/accept.ts";
+import { isFromOutbox } from "../store/queue/earlier-messages.ts";
 import { encrypts } from "../store/queue/route-names.ts";
 import { openSlots } from "../store/queue/slots.ts";
 import type { StoredMessage } from "../store/queue/stored-message.ts";
@@ -97,7 +98,8 @@ export const messageOf = (
   producer: effect.producer,
   id: effect.id,
   fingerprint: computeFingerprint(to.mode, effect.payload),
-  sentAt: sentAt(effect.time),
+  // The consumer's own outbox keeps the id until then, so an effect is not late however long it has waited.
+  sentAt: isFromOutbox(effect) ? undefined : sentAt(effect.time),
   key: effect.key,
   type: effect.type,
   time: effect.time,
