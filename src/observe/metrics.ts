@@ -195,7 +195,7 @@ export const storeMetrics = {
     name: "inbox.outbox.effects",
     type: "gauge",
     unit: "{effect}",
-    description: "Committed effects that are not sent yet, by state.",
+    description: "Committed effects that are not sent yet, by state. Counting ends at 10,000 for scheduled.",
     attributes: [destination, state],
   },
   outboxAge: {

@@ -11,11 +11,14 @@ import { countStuck, findStuck } from "../../store/stuck/stuck.ts";
 import type { Store } from "../../store/store.ts";
 import { routeStatus } from "../../store/queue/route-status.ts";
 
+/** Millions of effects may wait for their day, and counting them would read them all at each scrape. */
+const mostScheduled = 10_000;
+
 /** Replaces what the tally knows about the database. After a failure it knows nothing. */
 export async function measureStore(store: Store, tally: Tally): Promise<void> {
   try {
     const [queues, routes, stuck, retention, decided, sizes, recovered, ledgerSeconds] = [
-      await queueStatus(store),
+      await queueStatus(store, undefined, mostScheduled),
       await routeStatus(store),
       await findStuck(store),
       await listRetention(store),

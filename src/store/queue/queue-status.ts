@@ -62,7 +62,8 @@ export const queuesIn = ([name, list]: readonly [string, string]): string => `${
 
 /** Sums over the rows of a queue `n`, up to the limit. */
 const sumsOf = (list: string, columns: string, sums: string): string =>
-  `(select ${sums} from (select ${columns} from ${list} and t.queue = n.queue limit $1::int) t)`;
+  `(select ${sums} from (select ${columns} from ${list} and t.queue = n.queue
+     limit ${list === lists.scheduled ? "case when starts_with(n.queue, '>') then $2::int else $1::int end" : "$1::int"}) t)`;
 
 /**
  * By waiting_ready, waiting_scheduled, waiting_behind, effect_bundle_pkey, quarantine_list and parked_key_pkey. Ready rows and
@@ -118,7 +119,11 @@ select ${queueColumns("n.queue")},
 
 /**
  * One row for each consumer and each destination that has something waiting, or a process running. `most`: where each count ends, so that
- * the answer is fast whatever waits. Ages are then those of the rows that were counted.
+ * the answer is fast whatever waits. Ages are then those of the rows that were counted. `mostLater`: the same for scheduled effects.
  */
-export const queueStatus = async (store: StoreCore, most?: number): Promise<readonly QueueStatus[]> =>
-  openErrors(store, await queryByIndex<QueueStatus>(store, statusSql, [most]));
+export const queueStatus = async (
+  store: StoreCore,
+  most?: number,
+  mostLater: number | undefined = most,
+): Promise<readonly QueueStatus[]> =>
+  openErrors(store, await queryByIndex<QueueStatus>(store, statusSql, [most, mostLater]));
