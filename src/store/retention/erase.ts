@@ -113,6 +113,13 @@ const isDerived = "left(e.message_id, 33) in (select d || '-' from unnest($1::te
 /** Effects that the handler requested. Without an id from the handler they begin with the digest of the message. */
 const isEffect = `starts_with(e.queue, '>') and (${isDerived} or e.digest ${among("$2")})`;
 
+/** The identity of the message that a route destination makes of an effect `e`. */
+const passedOnAs = "e.tenant, e.queue || '@' || e.producer, e.message_id";
+/** Whether a row `e` is such a message, for one of the handler's effects. */
+const isPassedOn = `starts_with(e.producer, '>') and (${isDerived} or (e.tenant, e.producer, e.message_id) in (
+  select ${passedOnAs} from inbox.attempt e where ${isEffect}))`;
+const isEffectOrPassedOn = `(${isEffect} or ${isPassedOn})`;
+
 /** By a range of `inbox_history_time`, because the queue of each destination begins with ">". */
 const inEffectHistory = "e.consumer >= '>' and e.consumer < '?'";
 const isKeptEffect = `${inEffectHistory} and e.headers is not null and (${isDerived} or e.digest ${among("$2")})`;
@@ -136,10 +143,14 @@ select ${hexOf("e.digest")} as digest, e.tenant, e.producer, bool_or(e.holds) as
  where e.named or ${isEffect}
  group by e.queue, ${effectName}`;
 
-/** Scans of what waits, and of the bundles. */
+/** Scans of what waits, and of the bundles. An effect for a route is not done until its message is. */
 const unsentSql = `
 select substr(e.queue, 2) as destination, e.message_id as id, ${hexOf("e.digest")} as digest
   from inbox.waiting e where ${isEffect} and e.state <> 'discarded'
+union
+select substr(e.queue, 2), e.message_id, ${hexOf("e.digest")}
+  from inbox.attempt e join inbox.waiting m on (m.tenant, m.producer, m.message_id) = (${passedOnAs})
+ where ${isEffect} and m.state <> 'discarded' and m.digest not ${among("$1")}
 union all
 select substr(b.queue, 2), e.message_id, null from inbox.effect_bundle b cross join unnest(b.ids::text[]) as e (message_id) where ${isDerived}`;
 
@@ -209,11 +220,11 @@ update inbox.attempt a set error = 'erased'
 
 /** Scans: this is done rarely. */
 const eraseEffectsSql = [
-  eraseBodies(`${isEffect} and e.state = 'discarded'`),
-  eraseEntries(isEffect),
+  eraseBodies(`${isEffectOrPassedOn} and e.state = 'discarded'`),
+  eraseEntries(isEffectOrPassedOn),
   `
 update inbox.attempt e set result = case when e.outcome = 'failed' then e.result end, error = null
- where ${isEffect} and ${hasAnswer}
+ where ${isEffectOrPassedOn} and ${hasAnswer}
 returning 1`,
 ];
 
@@ -309,7 +320,7 @@ async function eraseIn(
   if (unsent.length > 0) {
     throw new InboxError(
       "decision-needs",
-      `${unsent.length} effects of the message are not sent yet: ${showList(unsent.map(nameOf))}. Wait until they are, or cancel or discard them.`,
+      `${unsent.length} effects of the message are not sent yet: ${showList(unsent.map(nameOf))}. Wait until they are, or cancel or discard them. If one waits on a route, erase it there with --discard.`,
     );
   }
   const decided = { kind: "erase", queue: consumer, subject: { ...identity }, matched: 1 };
@@ -481,7 +492,7 @@ export async function eraseLocked(
         ignored && textArray(ignored),
         hexArray(digests),
         textArray(applied),
-      ])) + (await count(eraseHistory(isKeptEffect), named))
+      ])) + (await count(eraseHistory(`${isKeptEffect} or e.headers is not null and ${isPassedOn}`), named))
     : 0;
   const erased = {
     bodies: await count(eraseBodiesSql, [positionsOf(bodies)]),
