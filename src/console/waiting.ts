@@ -146,7 +146,7 @@ function obstacleTo(
 
 function turnOf(
   visit: Visit,
-  { state, dueAt, rateLimited }: WaitingRow,
+  { state, dueAt, rateLimited, awaitsEarlier }: WaitingRow,
   queue: QueueStatus | undefined,
 ): Part {
   if (rateLimited) return "the rate limit of its tenant";
@@ -154,7 +154,7 @@ function turnOf(
     ready: queue && whyReady(queue),
     scheduled: dueAt && dueAt > visit.now ? time(dueAt, visit.now, true) : queue && whyReady(queue),
     behind: "an earlier one with its key",
-  }[state];
+  }[awaitsEarlier ? "behind" : state];
 }
 
 function waitingRow(visit: Visit, row: WaitingRow, more: readonly Part[]): Row {

@@ -343,7 +343,7 @@ function stateOf(traces: Traces, open: boolean): MessageState {
   if (end?.outcome === "sent") return "sent";
   if (end !== undefined) return "expired";
   if (attempts.some(({ code }) => code === "cancelled")) return "cancelled";
-  if (waiting !== undefined) return waiting.state;
+  if (waiting !== undefined) return isBehind(waiting) ? "behind" : waiting.state;
   if (open) return "quarantined";
   if (inBundle) return "ready";
   // The id stays when a discarded body is deleted.
@@ -353,10 +353,13 @@ function stateOf(traces: Traces, open: boolean): MessageState {
   return attempts.length > 0 ? "failed" : "unknown";
 }
 
+const isBehind = ({ state, awaitsEarlier, headId }: NonNullable<Traces["waiting"]>): boolean =>
+  state === "behind" || (awaitsEarlier === true && headId !== undefined);
+
 function waitsForOf({ at, waiting }: Traces): WaitsFor | undefined {
   if (waiting === undefined) return undefined;
   const { state, dueAt, headEntry, workerId, leaseExpired } = waiting;
-  if (state === "behind") return headEntry === undefined ? "key" : "decision";
+  if (isBehind(waiting)) return headEntry === undefined ? "key" : "decision";
   if (waiting.rateLimited) return "rate-limit";
   if (state === "scheduled" && dueAt !== undefined && dueAt > at) return "schedule";
   return workerId === undefined || leaseExpired === true ? "worker" : "slot";

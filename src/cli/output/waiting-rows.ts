@@ -9,7 +9,7 @@ export function printWaiting(io: Io, rows: readonly PreviewedRow[], json: true |
   const cells = (row: PreviewedRow): Record<string, Value> => ({
     state: row.state,
     waits: age(row.waitedMs),
-    due: isPastLifetime(row) ? "expired" : row.rateLimited ? "rate limit" : row.dueAt,
+    due: isPastLifetime(row) ? "expired" : row.rateLimited ? "rate limit" : dueOf(row),
     attempts: row.attempts,
     queue: queueName(row),
     tenant: row.tenant || undefined,
@@ -23,3 +23,5 @@ export function printWaiting(io: Io, rows: readonly PreviewedRow[], json: true |
   });
   printRows(io, rows, { json, none: "Nothing that waits matches.", cells: withRoute(rows, cells) });
 }
+
+const dueOf = ({ awaitsEarlier, dueAt }: PreviewedRow): Value => (awaitsEarlier ? "earlier message" : dueAt);

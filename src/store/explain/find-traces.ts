@@ -4,6 +4,7 @@ import { recordPlace } from "../../message/record-id.ts";
 import { query, transaction, type Connection, type StoreCore } from "../connection.ts";
 import { openError, openErrors, type QuarantineRow } from "../quarantine/quarantine-row.ts";
 import { historySql } from "../quarantine/list-quarantine.ts";
+import { awaitsEarlier, firstOfKey } from "../queue/earlier-messages.ts";
 import { queueColumns, queueOf, type QueueFilter } from "../queue/queue-name.ts";
 import { waitingColumns, type WaitingRow } from "../queue/list-waiting.ts";
 import { comparable } from "../safe-text.ts";
@@ -204,7 +205,7 @@ select * from (
     from inbox.attempt a where a.queue = $2::text and a.awaited = $1::text::uuid order by a.at desc limit 100) last
  order by at`;
 
-/** By primary keys, and the first message with the same key by waiting_line. */
+/** By primary keys, and the first message with the same key by waiting_line or as in `firstOfKey`. */
 const waitingSql = `
 select ${waitingColumns}, w.slot, s.worker_id::text as "workerId", s.leased_until as "leasedUntil",
        s.leased_until < clock_timestamp() as "leaseExpired", h.message_id as "headId", h.producer as "headProducer", h.entry as "headEntry",
@@ -215,9 +216,11 @@ select ${waitingColumns}, w.slot, s.worker_id::text as "workerId", s.leased_unti
   left join lateral (select e.message_id, e.producer, q.id::text as entry
                        from inbox.waiting e
                        left join inbox.quarantine q on q.position = e.position and q.status = 'open'
-                      where e.queue = w.queue and e.message_key = w.message_key and e.tenant = w.tenant and e.holds_key and e.slot + 0 = w.slot
-                        and e.position < w.position
-                      order by e.position limit 1) h on true
+                      where e.position = case when ${awaitsEarlier} then (select min(f.position) from (${firstOfKey("true")}) f)
+                              else (select o.position from inbox.waiting o
+                                     where o.queue = w.queue and o.message_key = w.message_key and o.tenant = w.tenant and o.holds_key
+                                       and o.slot + 0 = w.slot and o.position < w.position order by o.position limit 1) end
+                      limit 1) h on true
  where w.position = any (array(select m.position from inbox.message m where m.digest = $1::text::uuid
                                union all
                                select f.position from inbox.effect f where f.digest = $1::text::uuid))

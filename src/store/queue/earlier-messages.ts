@@ -39,7 +39,7 @@ select w.position::text as "position",
 const putOffSql = `
 update inbox.waiting w
    set state = 'scheduled', due_at = v.due, put_off_until = v.due, holds_key = false, last_failed_at = statement_timestamp(),
-       last_code = 'handler-deferred', last_error = 'It waits for an earlier message with its key.'
+       last_code = 'handler-deferred', last_error = null
   from (select * from unnest($1::text::bigint[], $2::text::timestamptz[]) offset 0) as v (position, due)
  where w.position = any (array[v.position]) and w.state || '' in ('ready', 'scheduled')`;
 

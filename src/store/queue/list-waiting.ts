@@ -5,6 +5,7 @@ import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { comparable, isRowId, within } from "../safe-text.ts";
 import { endPause, endTenantsPause } from "../workers/report.ts";
+import { awaitsEarlier } from "./earlier-messages.ts";
 import { lookAgain } from "./parked.ts";
 import { destinationQueue, queueColumns, queueOf, type QueueFilter } from "./queue-name.ts";
 import { hasRoute, routeValue, withRoutes } from "./route-names.ts";
@@ -48,6 +49,8 @@ export interface WaitingRow {
   readonly dueAt: Date | undefined;
   /** True if it waits for the rate limit of its tenant, and then `dueAt` says nothing about its turn. */
   readonly rateLimited?: true | undefined;
+  /** True if it is from the consumer's own outbox, and waits for an earlier message with its key. At `dueAt`, a worker only looks again. */
+  readonly awaitsEarlier?: true | undefined;
   /** An effect that is not sent by then is not sent at all. */
   readonly expiresAt: Date | undefined;
   /** Failed attempts that count towards the limit. */
@@ -94,6 +97,7 @@ export const waitingColumns = `
        w.position::text as "position", w.state, ${queueColumns("w.queue")}, nullif(w.source, '') as source, w.tenant, w.producer,
        w.message_id as "messageId", w.message_key as key, w.message_type as type, w.stored_at as "storedAt",
        greatest(extract(epoch from clock_timestamp() - w.stored_at) * 1000, 0)::float8 as "waitedMs", w.due_at as "dueAt",
+       nullif(${awaitsEarlier}, false) as "awaitsEarlier",
        nullif(w.due_at = w.held_until, false) as "rateLimited", w.expires_at as "expiresAt", w.attempts, w.deferrals, w.last_code as code, w.last_error as error,
        greatest(coalesce(octet_length(w.payload), 0)
                 - case when w.payload_key_id is null then 0 else ${sealedOverhead} end, 0) as "payloadBytes"`;

@@ -61,11 +61,11 @@ const rowsSql = `
 select ${storedColumns}
   from (select w.position, w.state, w.queue, w.source, w.tenant, w.producer, w.message_id, w.message_key, w.message_type, w.stored_at,
                w.digest, w.headers, w.payload, w.attempts, w.deferrals, w.due_at, w.held_until, w.expires_at, w.last_code, w.last_error, w.payload_key_id,
-               w.last_failed_at, w.fingerprint, w.message_time
+               w.last_failed_at, w.fingerprint, w.message_time, w.put_off_until
           from inbox.waiting w
         union all
         select b.position + e.n - 1, 'ready', b.queue, '', e.tenant, e.producer, e.id, e.key, e.type, b.requested_at,
-               inbox.digest_of(b.queue, e.tenant, e.producer, e.id), e.headers, decode(e.payload, 'base64'), 0, 0, null, null, null, null, null, null, null, null, null
+               inbox.digest_of(b.queue, e.tenant, e.producer, e.id), e.headers, decode(e.payload, 'base64'), 0, 0, null, null, null, null, null, null, null, null, null, null
           from inbox.effect_bundle b
          cross join unnest(b.tenants::text[], b.producers::text[], b.ids::text[], b.keys::text[], b.types::text[], b.headers::text[], b.payloads::text[])
                with ordinality as e (tenant, producer, id, key, type, headers, payload, n)
