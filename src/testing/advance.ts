@@ -1,5 +1,6 @@
 import { recordRetention } from "../consumer/clean-without-routes.ts";
-import { openPartsOf, type Consumer } from "../consumer/define-consumer.ts";
+import { definitionOf, openPartsOf, type Consumer } from "../consumer/define-consumer.ts";
+import { isRouteDestination } from "../consumer/own-routes.ts";
 import { createCleanup } from "../inbox/maintenance/cleanup.ts";
 import { usualPace } from "../inbox/maintenance/effort.ts";
 import { ScheduledCall } from "../queue/scheduled-call.ts";
@@ -39,6 +40,7 @@ export async function advance({ used, held }: Senders, ms: number, sender?: Cons
   // A copy of its own keeps the destinations open, while the kit's consumers close at each step.
   await using copy = sender && used.check(sender).with({});
   const relay = copy && (await (await openPartsOf(copy)).createRelay({ longestInHandMs: 0 }));
+  const destinations = sender && definitionOf(sender).destinations;
   const readAll = watchWaiting(() => used.stores());
   const read = async (): Promise<WaitingRow[]> =>
     (await readAll()).filter((row) => row.destination === undefined || isSentBy(sender, row));
@@ -59,6 +61,9 @@ export async function advance({ used, held }: Senders, ms: number, sender?: Cons
       const ends = await Promise.all(
         (await used.routesOf(due)).map((route) => route.work({ call }).finished),
       );
+      // A message from a route destination waits only for stored ones.
+      if (due.some(({ destination = "" }) => isRouteDestination(destinations?.[destination])))
+        await held.store();
       if (due.some(({ destination }) => destination !== undefined)) await relay?.start({ call });
       successes += ends.reduce((sum, end) => sum + end.outcomes.applied, settled + call.attempts.sent);
       rows = await read();

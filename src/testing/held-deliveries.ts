@@ -10,7 +10,9 @@ export type Answer = Pick<Processed, "settle" | "retryAfterMs"> & Pick<Tried, "e
 /** A delivery that has failed. The counts leave out its first failure. */
 interface Held extends Tried {
   /** Later deliveries with the same `line` wait for it. */
-  readonly line: string | undefined;
+  readonly line?: string | undefined;
+  /** Stores it for a worker. Missing for a webhook, whose route has stored a copy. */
+  readonly accept?: () => Promise<unknown>;
   readonly again: () => Promise<Answer>;
   readonly dueAt: number;
 }
@@ -28,9 +30,12 @@ export class HeldDeliveries {
   }
 
   /** Keeps a delivery, unless its first answer has settled it. */
-  hold({ settle, retryAfterMs: dueInMs = 0 }: Answer, again: Held["again"], line?: string): void {
+  hold(
+    { settle, retryAfterMs: dueInMs = 0 }: Answer,
+    delivery: Pick<Held, "again" | "line" | "accept">,
+  ): void {
     const untried = { attempts: 0, freeTries: 0, isInOutage: false };
-    if (settle !== "ack") this.#held.add({ line, again, dueInMs, dueAt: this.#now() + dueInMs, ...untried });
+    if (settle !== "ack") this.#held.add({ ...delivery, dueInMs, dueAt: this.#now() + dueInMs, ...untried });
   }
 
   /** Returns the first delivery of each line. */
@@ -49,6 +54,15 @@ export class HeldDeliveries {
       if (this.#held.has(one)) blocked.add(one.line ?? one);
     }
     return all.filter((one) => !this.#held.has(one)).length;
+  }
+
+  /** Stores the messages that have a key, as a service does with a broker's failed message. */
+  async store(): Promise<void> {
+    for (const one of this.#held) {
+      if (one.line === undefined) continue;
+      await one.accept?.();
+      this.#held.delete(one);
+    }
   }
 
   async #try(one: Held): Promise<void> {

@@ -465,3 +465,17 @@ test("advance refuses a wrong span, and a consumer that is not the kit's", async
   await assert.rejects(kit.advance("1d", { relay: declared }), /a consumer from kit.use/);
   assert.ok(kit.now().getTime() <= Date.now());
 });
+
+test("a reminder waits for a delivered message that keeps failing, as it would for a broker's", async (t) => {
+  let isDown = true;
+  const { kit, invoices, send, pass, happened } = await billingWith(t, {
+    handler: () => (isDown ? Promise.reject(outage) : void happened.push("paid")),
+  });
+  await send({ destination: "remind", id: "due", key: "k", delayMs: hourMs });
+  await kit.deliver(invoices, { id: "payment", key: "k", json: {} });
+  await pass("2h");
+  assert.deepEqual([...happened], []);
+  isDown = false;
+  await pass("5m");
+  assert.deepEqual(happened, ["paid", "2h remind due"]);
+});
