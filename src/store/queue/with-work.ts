@@ -2,7 +2,7 @@ import { textArray } from "../array.ts";
 import { query, type Connection, type StoreCore } from "../connection.ts";
 
 /**
- * A few probes for each queue, by `waiting_ready`, `waiting_scheduled` and `effect_bundle_pkey`: a relay asks up to 40 times a
+ * A few probes for each queue, by `waiting_ready`, `waiting_later` and `effect_bundle_pkey`: a relay asks up to 40 times a
  * second. From the marks there are three probes for each slot.
  */
 const withWorkSql = `

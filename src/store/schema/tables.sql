@@ -221,6 +221,7 @@ create table inbox.waiting (
 );
 create index waiting_ready on inbox.waiting (queue, slot, position) where state = 'ready';
 create index waiting_scheduled on inbox.waiting (queue, slot, due_at) where state = 'scheduled';
+create index waiting_later on inbox.waiting (queue, due_at) where due_at is not null and starts_with(queue, '>');
 create index waiting_line on inbox.waiting (queue, message_key, tenant, position) where holds_key;
 create index waiting_behind on inbox.waiting (queue, position) where state = 'behind';
 create index waiting_source on inbox.waiting (queue, source, slot, due_at, position)

@@ -100,8 +100,8 @@ begin
              or exists (select from inbox.cancellation n where n.queue = queue_name and n.slot / 64 between low / 64 and high / 64)
              or exists (select from inbox.unsorted_queue u where u.queue = queue_name)
              or case when exists (select from inbox.waiting w
-                                   where w.queue = queue_name and w.state = 'scheduled' and w.slot between low and high
-                                     and w.due_at >= (select min(f.due_from) from free f))
+                                   where w.queue = queue_name and starts_with(w.queue, '>')
+                                     and w.due_at between (select min(f.due_from) from free f) and started)
                      then exists (select from free f
                                    where (select w.due_at from inbox.waiting w
                                            where w.queue = queue_name and w.slot = f.slot and w.state = 'scheduled'

@@ -18,12 +18,17 @@ begin
               from unnest(queue_names) as n (name)
               left join lateral (select p.first_slot from inbox.producer_slots p
                                   where p.queue = split_part(n.name, chr(1), 1) and p.producer = substr(n.name, length(p.queue) + 2) offset 0) p on true) q
+     cross join lateral (select min(s.due_from) filter (where s.slot between q.low and q.high) as due_from, max(s.whole_at) as whole_at
+                           from inbox.slot s where s.queue = q.queue) marks
      where exists (select from inbox.effect_bundle b where b.queue = q.queue offset 0)
         or exists (select from inbox.unsorted_queue u where u.queue = q.queue offset 0)
         or exists (select from inbox.cancellation c where c.queue = q.queue and c.slot between q.low and q.high offset 0)
         or (not from_marks
             and exists (select from inbox.waiting w where w.queue = q.queue and w.state = 'ready' and w.slot between q.low and q.high offset 0))
-        or ((from_marks or exists (select from inbox.waiting w where w.queue = q.queue and w.state = 'scheduled' offset 0)
+        -- By waiting_later, so that effects which are not due cost one probe, and not one for each slot.
+        or ((from_marks or exists (select from inbox.waiting w
+                                    where w.queue = q.queue and starts_with(w.queue, '>') and w.due_at between marks.due_from and looked_at offset 0)
+                        or not starts_with(q.queue, '>') and exists (select from inbox.waiting w where w.queue = q.queue and w.state = 'scheduled' offset 0)
                         or exists (select from inbox.parked_key k where k.queue = q.queue and k.due_at < 'infinity' offset 0))
             and exists (
               select from inbox.slot s
@@ -42,6 +47,6 @@ begin
                          or inbox.marks_can_move(q.queue, s.next_at, s.next_xmax, s.taken_at, looked_at, oldest)
                          or s.whole_at < looked_at - interval '1 minute')))))
         -- The clock went back, so nobody knows what is due.
-        or exists (select from inbox.slot s where s.queue = q.queue and s.whole_at > looked_at);
+        or marks.whole_at > looked_at;
 end
 $$;
