@@ -12,7 +12,7 @@ const Failed = z.object({ created: z.int(), data: z.object({ object: Invoice }) 
 const Paid = z.object({ data: z.object({ object: Invoice.omit({ customer_email: true }) }) });
 
 /** The waits between attempts grow to six hours, so the attempts last longer than an email's lifetime. */
-export const mailRetry = { delayMs: 60_000, maxDelayMs: 6 * 3_600_000 };
+export const mailRetry = { delayMs: 600_000, maxDelayMs: 6 * 3_600_000 };
 
 /** The nightly job of one day, at 02:00 UTC. The id has the date, because a repeated id would do nothing and end the chain. */
 export function nightOf(time: Date) {
