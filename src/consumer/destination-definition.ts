@@ -19,11 +19,7 @@ export type Deliver<Schema = unknown> = (
 interface WithFailureRoute<Routes> {
   /**
    * The route that gets a message when an effect goes to quarantine or expires. The message commits with that outcome. Give the route
-   * `validate: endedEffect`. See docs/advanced/later.md. Default: none.
-   *
-   * @remarks
-   * The message has the effect's tenant and key, and waits for the earlier messages of that key. An operator can still retry an effect
-   * in quarantine, and renew an expired effect if the destination has a `history`. A cancel or a discard sends no message.
+   * `validate: endedEffect`. A cancel or a discard sends no message. See docs/advanced/later.md. Default: none.
    */
   readonly failureRoute?: Routes | undefined;
 }
@@ -33,10 +29,6 @@ export interface RouteDestination<Routes = string> extends WithFailureRoute<Rout
   /**
    * The route that gets each effect as a message when it is due, with the effect's id, tenant and key. The route's `validate` gives the
    * effect's `json` its type, and `outbox.send` checks it.
-   *
-   * @remarks
-   * Until it is due, the effect holds up nothing. Then it is a stored message, and `cancel` answers `already-sent`. The message waits for
-   * all earlier messages of its tenant and key on any route, including those that are failing, paused or in quarantine.
    */
   readonly route: Routes;
 }

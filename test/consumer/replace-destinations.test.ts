@@ -114,7 +114,7 @@ test("an instance of a class can replace a destination, and can be replaced", as
 
 test("with refuses an unknown name or option, and a replacement that has no function", () => {
   for (const [destinations, message] of [
-    [{ emial: fake }, /no destination "emial" to replace\. The destinations are: email, crm, later, log\./],
+    [{ emial: fake }, /There is no option destinations\.emial\. Did you mean email\?/],
     [{ email: { deliver: fake, vaildate: Mail } }, /destinations\.email: There is no option vaildate/],
     [{ email: { retry } }, /destinations\.email: A destination needs/],
     [{ email: undefined }, /destinations\.email: A destination needs/],
