@@ -8,6 +8,7 @@ import { correct, killCorrection } from "../world/corrections.ts";
 import { askForErasure, erase, eraseAll } from "../world/erasures.ts";
 import { checkGivenUp, giveUp, sendHopeless } from "../world/give-up.ts";
 import type { Run } from "../world/journal.ts";
+import { ownRoutes } from "../world/own-routes.ts";
 import { restoreService, sendToBrokenType, sendToDownService } from "../world/partial-failures.ts";
 import { rekey, retireKey } from "../world/rekey.ts";
 import { finishRepair, repair, sendFaulty } from "../world/repairs.ts";
@@ -112,7 +113,10 @@ export const events = {
     heldBackBy: outages,
     needs: ["history"],
     begin: (world) => world.fleet.deploy({ takesRefunds: true }),
-    command: (world) => world.operator.untilDone("history", "apply", "--at-most", "9", "--why", "refunds"),
+    command(world): Promise<unknown> {
+      const route = world.has("own-routes") ? ["--route", world.release.route] : [];
+      return world.operator.untilDone("history", "apply", ...route, "--at-most", "9", "--why", "refunds");
+    },
   },
   "cancel-by-filter": { since: "0.9.0", needs: ["effects"], heldBackBy: outages, command: cancelWrongMails },
   // It gives the destination a history itself, so that it can meet a route's history too.
@@ -135,6 +139,13 @@ export const events = {
     ownCases: ["stripe", "source"],
     heldBackBy: outages,
     ...renewal,
+  },
+  "own-routes": {
+    since: "0.13.0",
+    ownCases: ["stripe", "source", "github,pause-route", "accept,many-schemas,payload-keys,repair"],
+    excludes: { "rename-consumer": "a reminder waits only for the messages of the consumer that gets it" },
+    heldBackBy: outages,
+    ...ownRoutes,
   },
   "give-up": {
     since: "0.12.0",

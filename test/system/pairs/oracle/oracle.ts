@@ -169,8 +169,9 @@ export class Oracle {
     ];
     if (place !== undefined) this.fail("no credential is stored", `it is in: ${place}`);
     if (!this.#world.has("keep-nothing")) return;
-    for (const { consumer, messageId } of [...(await operator.waiting()), ...(await operator.quarantined())])
-      if (consumer?.includes("#") === false)
+    const rows = [...(await operator.waiting()), ...(await operator.quarantined())];
+    for (const { consumer, producer, messageId } of rows)
+      if (consumer?.includes("#") === false && !producer?.startsWith(">"))
         this.fail("keepFailed: false stores nothing", `${messageId} is stored for ${consumer}`);
   }
 

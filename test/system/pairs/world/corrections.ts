@@ -53,7 +53,7 @@ async function begin(world: World, name: string): Promise<Correction> {
     // The cleanup deletes the letters of 70 days ago.
     ...(world.has("cleanup") ? ["--since", since] : []),
     // The rename gives the former consumer a second route.
-    ...(world.has("rename-consumer") ? ["--route", world.release.route] : []),
+    ...(world.has("rename-consumer", "own-routes") ? ["--route", world.release.route] : []),
   ];
   world.operator.corrections.push({ name, ids, words, beganAt: world.journal.note(`${name} begins`) });
   return world.operator.corrections.at(-1)!;

@@ -36,6 +36,7 @@ export async function createTemplates(server: string, name: string): Promise<voi
     await pool.query(
       "create table booking (n serial, id text, key text, by text, at int, answer text, seen int)",
     );
+    await pool.query("create table followed (id text)");
     await pool.end();
   }
 }

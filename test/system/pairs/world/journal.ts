@@ -120,6 +120,10 @@ export class Journal {
   readonly wrongMails: string[] = [];
   /** The ids of the effects that have arrived with a new lifetime. */
   readonly renewed: string[] = [];
+  /** For each key of the letters: one of them, and the tenant and key that its handler has seen. */
+  readonly keys = new Map<string, Pick<Message, "tenant" | "key"> & { readonly letter: Letter }>();
+  /** When each reminder was first requested, by its id. */
+  readonly reminders = new Map<string, number>();
   /** The ids of the letters that were seen in quarantine. */
   readonly quarantined = new Set<string>();
   readonly spans: { readonly event: EventName; readonly from: number; to: number }[] = [];

@@ -22,6 +22,7 @@ import { eraseFromHandler } from "./erasures.ts";
 import { callMs } from "./gate.ts";
 import { joinedOn, type JoinedClient } from "./joined-client.ts";
 import { letterIn, markerOf, types, type Letter, type Run } from "./journal.ts";
+import { ownRoutesOf, reminderFor } from "./own-routes.ts";
 import { callService } from "./partial-failures.ts";
 import { changingKeys } from "./rekey.ts";
 import { takesRefunds } from "./traffic.ts";
@@ -40,7 +41,7 @@ export interface Release {
 
 export const firstRelease: Release = { name: "shop", route: "orders", isBroken: false, takesRefunds: false };
 
-export type Context = RouteContext<undefined, { mail: unknown }>;
+export type Context = RouteContext<undefined, { mail: unknown; remind: unknown }>;
 
 const define = defineConsumer as (definition: ConsumerDefinition) => Consumer;
 
@@ -80,6 +81,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
       ? byType(Object.fromEntries(types.map((type) => [type, handler])), { others: "ignore" })
       : handler,
   } as ConsumerDefinition["routes"][string];
+  const own = world.has("own-routes") ? ownRoutesOf(world) : undefined;
   return define({
     ...(Object.assign({}, ...features.map((feature) => feature.consumer)) as object),
     ...(world.has("rekey") && { payloadKeys: changingKeys(world) }),
@@ -93,8 +95,13 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
       warn: write,
       error: write,
     },
-    routes: { [release.route]: route, ...(name !== release.name && !isRenamed && { renamed: { handler } }) },
+    routes: {
+      [release.route]: route,
+      ...(name !== release.name && !isRenamed && { renamed: { handler } }),
+      ...own?.routes,
+    },
     destinations: {
+      ...own?.destinations,
       ...(world.has("effects") && {
         [destination]: {
           deliver: world.has("plain-nats")
@@ -136,6 +143,7 @@ export async function handle(
     client: release.client,
   };
   journal.runs.push(run);
+  journal.keys.set(letter.key, { tenant: message.tenant, key: message.key, letter });
   if (letter.trait === "faulty") {
     run.end = "failed";
     world.faultyPayload = JSON.stringify(message.json());
@@ -158,6 +166,7 @@ export async function handle(
     const json = letter.trait === "erases" ? { ...letter, marker: markerOf("john") } : letter;
     const key = world.has("backlog") ? letter.key : undefined;
     if (world.has("effects")) outbox.send({ destination, key, json });
+    if (world.has("own-routes")) outbox.send(reminderFor(world, letter, message));
     return result;
   } catch (error) {
     // Drizzle wraps the driver's error.

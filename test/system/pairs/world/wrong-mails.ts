@@ -1,11 +1,15 @@
 import { randomUUID } from "node:crypto";
 import pg from "pg";
-import { again, defineConsumer, type EffectInput } from "transactional-inbox";
+import { again, defineConsumer, type ConsumerDefinition, type EffectInput } from "transactional-inbox";
 import { destination, firstRelease } from "./service.ts";
 import type { World } from "./world.ts";
 
 /** Another program requests effects in the last schema, as the service's producer. */
-export async function requestElsewhere(world: World, effects: readonly EffectInput[]): Promise<void> {
+export async function requestElsewhere(
+  world: World,
+  effects: readonly EffectInput[],
+  parts?: Partial<ConsumerDefinition>,
+): Promise<void> {
   const schema = world.schemas.at(-1)!;
   const payloadKeys = world.features.map(({ consumer }) => consumer?.payloadKeys).find(Boolean);
   const options = "-c default_transaction_read_only=off";
@@ -19,6 +23,7 @@ export async function requestElsewhere(world: World, effects: readonly EffectInp
     schema,
     payloadKeys,
     destinations,
+    ...(parts as object),
   });
   const tx = (await pool.connect()).on("error", () => undefined);
   try {
