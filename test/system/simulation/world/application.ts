@@ -9,6 +9,7 @@ import {
   type EffectBody,
 } from "../protocol.ts";
 import { givenId, historyOf } from "../service/application.ts";
+import { destinationsOf } from "../service/destinations.ts";
 import { declare } from "./declare.ts";
 import { effectName } from "./journal.ts";
 import { hasProcessInTransaction } from "./own-transactions.ts";
@@ -62,7 +63,7 @@ export async function requestMany(
     of: `${by}/${n}`,
     by,
   }));
-  const { outbox } = declare(world, by, { schema: schemaOf(name, tenant) });
+  const { outbox } = declare(world, by, { schema: schemaOf(name, tenant), outbox: { producer: consumer } });
   const client = await database.pool.connect();
   try {
     await client.query("begin");
@@ -85,8 +86,9 @@ export async function request(world: World, random: Random): Promise<string | un
   if (!world.upgraded || unused.length === 0) return undefined;
   const withCalls = unused.filter(({ body }) => journal.calls.some(({ effect }) => effect.of === body.id));
   const { id, tenant, effects } = random.pick(withCalls.length > 0 ? withCalls : unused).body;
-  journal.namedByWeb.add(id);
   const destination = effects[0]?.destination ?? "mail";
+  if (world.destinations.moods[destination] !== "well") return undefined;
+  journal.namedByWeb.add(id);
   const effect: EffectBody = {
     destination,
     odd: false,
@@ -106,6 +108,7 @@ export async function request(world: World, random: Random): Promise<string | un
     });
     await client.query("commit");
     journal.requested.push(effect);
+    await relayForWeb(world, destination, schemaOf(name, tenant));
     return effectName(effect);
   } catch (error) {
     await client.query("rollback");
@@ -114,4 +117,20 @@ export async function request(world: World, random: Random): Promise<string | un
   } finally {
     client.release();
   }
+}
+
+/** The service sends only its own producer's effects. So this runs a relay for those of `request`, until the destination has them. */
+export async function relayForWeb(world: World, destination: DestinationName, schema: string): Promise<void> {
+  const waiting = () => world.admin(schema).countWaiting({ destination, producer: "web" });
+  if ((await waiting()) === 0) return;
+  const made = destinationsOf(world.release.product, { ...world.addresses(), process: 0 }, () => undefined);
+  const history = world.setup.sentHistory === true && { history: "90d" };
+  const destinations = { [destination]: { via: () => made[destination]!, ...history } };
+  await using _service = await declare(world, "web", { schema, destinations }).start({
+    port: false,
+    signals: false,
+  });
+  await world.eventually("healthy destinations go on", async () =>
+    (await waiting()) === 0 ? undefined : { detail: `an effect of web waits for ${destination}` },
+  );
 }

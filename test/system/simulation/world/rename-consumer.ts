@@ -1,7 +1,7 @@
 import type { MessageHandler, Route } from "transactional-inbox";
 import type { Random } from "../../../../examples/demo/random.ts";
 import { doubledPromise } from "../check/safety.ts";
-import type { EffectBody } from "../protocol.ts";
+import { consumer, type EffectBody } from "../protocol.ts";
 import { declare } from "./declare.ts";
 import { hasProcessInTransaction } from "./own-transactions.ts";
 import type { World } from "./world.ts";
@@ -32,10 +32,12 @@ export async function renameConsumer(world: World, random: Random): Promise<stri
     outbox.send({ destination: "mail", id: `${oldName}/${key}`, json: mailOf(key!) });
     afterCommit(() => void applied.push(id));
   };
-  const old = declare(world, oldName, { routes: { notes: { handler } } }).route("notes");
+  // Both names must have one producer. With that of the service, its relay sends their mails.
+  const outbox = { producer: consumer };
+  const old = declare(world, oldName, { outbox, routes: { notes: { handler } } }).route("notes");
   const renamed = declare(world, `new-${oldName}`, {
     formerConsumer: oldName,
-    outbox: { producer: oldName },
+    outbox,
     routes: { notes: { handler: withOldConsumer(old, handler) } },
   }).route("notes");
 

@@ -4,6 +4,7 @@ import { heldLines, lineOf, type Owed } from "../check/effects.ts";
 import { groupBy } from "../check/group-by.ts";
 import { viewOf } from "../check/view.ts";
 import { destinationNames, now, schemaOf } from "../protocol.ts";
+import { relayForWeb } from "./application.ts";
 import { effectName, type Call } from "./journal.ts";
 import { killProcess } from "./kills.ts";
 import { decider, openEntries } from "./operator.ts";
@@ -30,8 +31,10 @@ export async function resend(world: World, random: Random): Promise<string | und
   for (const name of [...sent, ...ofCorrections].map(({ effect }) => effectName(effect)))
     if (!journal.resentAt.has(name)) journal.resentAt.set(name, began);
   let queued = 0;
-  for (const schema of new Set(sent.map(({ name }) => schemaOf(world.name, name!.tenant ?? ""))))
+  for (const schema of new Set(sent.map(({ name }) => schemaOf(world.name, name!.tenant ?? "")))) {
     queued += (await world.admin(schema).resend({ destination }, decider, { atMost: 100_000 })).queued;
+    await relayForWeb(world, destination, schema);
+  }
   const kills = setup.queue !== "auto-delete" && random.chance(0.5);
   const next = await (kills ? killProcess(world, random) : sendBurst(world, random));
 
