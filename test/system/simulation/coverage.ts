@@ -78,6 +78,11 @@ const rarePromises: Partial<Record<PromiseName, Trial>> = {
   "only what cannot be processed is declined": { fits: (setup) => setup.keepsNothing === true },
   "an outage does not fill the quarantine": { step: "outage" },
   "an effect that may have arrived is not repaired": { step: "repair-effect" },
+  "a reminder waits for the stored messages of its key": { step: "remind" },
+  "each effect that ends unsent is reported once": {
+    step: "destination",
+    fits: (setup) => setup.ownRoutes === true,
+  },
   "the next relay waits too": { step: "retry-after" },
   "a scheduled call says when work is due": {
     fits: (setup) => setup.scheduled && setup.ways.includes("accept"),
@@ -96,6 +101,7 @@ const rarePromises: Partial<Record<PromiseName, Trial>> = {
 /** The first round nearly always tests these without a plan for it. */
 const usualPromises: Partial<Record<PromiseName, Trial>> = {
   "a claim in the caller's transaction commits or rolls back with it": { step: "own-transactions" },
+  "a reminder runs once, when it is due": { step: "remind" },
   "an explanation is true": { step: "explain" },
   "each entry in quarantine has its dead letter": {
     step: "decide",

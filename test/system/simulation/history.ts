@@ -47,6 +47,7 @@ const weights = {
   "busy-pool": 2,
   suspend: 3,
   "repair-effect": 1,
+  remind: 5,
 } as const;
 
 const placed = [
@@ -95,6 +96,7 @@ const needs: Partial<Record<StepKind, (setup: Setup) => boolean>> = {
   "own-transactions": ({ protect }) => protect !== "idempotent",
   rotate: ({ protect }) => protect === "ids",
   days: ({ days }) => days,
+  remind: ({ ownRoutes }) => ownRoutes === true,
   forget: ({ forgets }) => forgets,
   replay: mayReplay,
   "replay-again": mayReplay,
@@ -113,7 +115,7 @@ const needs: Partial<Record<StepKind, (setup: Setup) => boolean>> = {
 };
 
 /** A history that can have these kinds always does. */
-const always: readonly string[] = ["decide", "forget", "days"];
+const always: readonly string[] = ["decide", "forget", "days", "remind"];
 
 /** A step has its own seed, so that it does the same when other steps are left out. */
 export interface Step {
@@ -147,6 +149,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       sendsWebhooks: false,
       deadLetters: false,
       letterHeaders: false,
+      ownRoutes: false,
       keylessInParallel: false,
       keepsNothing: false,
       readsPageToken: false,

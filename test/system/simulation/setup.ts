@@ -83,6 +83,8 @@ export interface Setup {
   readonly deadLetters?: boolean;
   /** Whether those letters also have a header that the route names. */
   readonly letterHeaders?: boolean;
+  /** Whether it has a route destination for reminders, and its other destinations have a `failureRoute`. */
+  readonly ownRoutes?: boolean;
   /** Whether its routes have `keyless: "parallel"`. Messages with a key must keep their order then too. */
   readonly keylessInParallel?: boolean;
   /** Whether calls of `runDue` take the place of its workers and its relay. */
@@ -195,6 +197,8 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     keylessInParallel: isNewest && chance("keylessInParallel", 0.5),
     deadLetters: chance("deadLetters", 0.6) && !forgets,
     letterHeaders: isNewest && chance("letterHeaders", 0.5),
+    // The check needs the outcomes of effects, which are deleted with their ids.
+    ownRoutes: isNewest && chance("ownRoutes", 0.5) && !forgets,
     scheduled,
     newInstances: chance("newInstances", 0.6) && scheduled,
     maxElapsedMs: chance("maxElapsedMs", 0.2) ? 500 : undefined,

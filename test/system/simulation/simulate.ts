@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { seededRandom } from "../../../examples/demo/random.ts";
 import { checkHistory } from "./check/kept-history.ts";
+import { checkOwnRoutes } from "./check/own-routes.ts";
 import { checkSafety } from "./check/safety.ts";
 import { checkDeadLetters } from "./check/dead-letters.ts";
 import { checkSentHistory, sentHistory } from "./check/sent-history.ts";
@@ -103,4 +104,5 @@ async function play(world: World): Promise<void> {
     return left;
   });
   journal.note("all is done");
+  if (plan.setup.ownRoutes === true) await checkOwnRoutes(world);
 }

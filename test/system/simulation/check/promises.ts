@@ -48,6 +48,9 @@ export const promises = [
   "only a committed cancellation takes an effect back",
   "all relays together keep a rate limit",
   "each entry in quarantine has its dead letter",
+  "a reminder runs once, when it is due",
+  "a reminder waits for the stored messages of its key",
+  "each effect that ends unsent is reported once",
   "a destination's history has each ended effect once, with its outcome",
   "a resend sends the same again, in each key's order",
   // Operators

@@ -5,6 +5,7 @@ import { consumer as name, routeName, timing, type Start } from "../protocol.ts"
 import type { Way } from "../setup.ts";
 import { encryptionOf, handlerOf, historyOf, schemasOf, type Application } from "./application.ts";
 import { destinationsOf } from "./destinations.ts";
+import { ownRoutesOf } from "./own-routes.ts";
 import { report } from "./report.ts";
 import { schedule } from "./scheduled.ts";
 import { queueFormatOf, watched, type SourceOf } from "./sources.ts";
@@ -52,9 +53,13 @@ function definitionOf(materials: Materials): ConsumerDefinition {
   const { start, application, pool, orm, options } = materials;
   const { product, setup } = application;
   const history = setup.sentHistory === true && { history: "90d" };
+  const failureRoute = setup.ownRoutes === true && { failureRoute: "unsent" };
   const destinations = Object.entries(destinationsOf(product, start, report)).map(
     ([key, made]) =>
-      [key, { ...(setup.destinations === "http" ? { via: () => made } : made), ...history }] as const,
+      [
+        key,
+        { ...(setup.destinations === "http" ? { via: () => made } : made), ...history, ...failureRoute },
+      ] as const,
   );
   return {
     ...options,
@@ -67,10 +72,14 @@ function definitionOf(materials: Materials): ConsumerDefinition {
     name,
     pool,
     orm: orm === undefined ? undefined : () => orm,
-    routes: Object.fromEntries(setup.ways.map((way) => [routeName(way), routeOf(materials, way)])),
+    routes: {
+      ...Object.fromEntries(setup.ways.map((way) => [routeName(way), routeOf(materials, way)])),
+      ...(setup.ownRoutes === true && ownRoutesOf(application)),
+    },
     destinations: {
       ...Object.fromEntries(destinations),
       ...(setup.deadLetters === true && { dead: () => product.core.sent() }),
+      ...(setup.ownRoutes === true && { remind: { route: "remind" } }),
     },
   } as ConsumerDefinition;
 }

@@ -52,6 +52,7 @@ export class Database {
       await this.pool.query(`create table ${schema}.booking (
         n bigserial, by text, id text, key text, version int, amount int, way text, process int, earlier int, cached text, at float8, stamp timestamptz)`);
       await this.pool.query(`create table ${schema}.deferred (n int unique deferrable initially deferred)`);
+      await this.pool.query(`create table ${schema}.followed (name text, at float8)`);
       if (citus.rowCount === 1) await this.pool.query("select citus_schema_distribute($1)", [schema]);
     }
     if (citus.rowCount === 1) this.#distributed = this.#business;
@@ -81,6 +82,12 @@ export class Database {
       );
     }
     return found;
+  }
+
+  /** The committed runs of the routes that destinations name. Their times come from `now`. */
+  async followed(): Promise<{ name: string; at: number }[]> {
+    const sql = this.#business.map((schema) => `select * from ${schema}.followed`).join(" union all ");
+    return (await this.pool.query<{ name: string; at: number }>(sql)).rows;
   }
 
   /** Names the tables of the inbox that have this text, as text or as bytes. */
@@ -121,7 +128,7 @@ export class Database {
     try {
       const { rows } = await client.query<{ name: string }>(
         `select oid::regclass::text as name from pg_class
-          where relkind = 'r' and relnamespace = $1::regnamespace and relname not in ('booking', 'deferred')`,
+          where relkind = 'r' and relnamespace = $1::regnamespace and relname not in ('booking', 'deferred', 'followed')`,
         [schema],
       );
       await client.query(`begin; do $$ begin loop

@@ -126,6 +126,10 @@ export class Journal {
   readonly resentAt = new Map<string, number>();
   /** Effects that the application requested itself. */
   readonly requested: EffectBody[] = [];
+  /** The reminders that it has requested, each with the messages of its key that were acknowledged and not booked then. */
+  readonly reminders: { id: string; dueAt: number; earlier: readonly string[] }[] = [];
+  /** The `endName` of each time that an effect has gone to quarantine or expired, by the row that tells of it. */
+  readonly ends = new Map<string, string>();
   /** The messages after which it has named an effect. */
   readonly namedByWeb = new Set<string>();
   /** The cancellations and replacements that were committed. */

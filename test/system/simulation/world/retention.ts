@@ -4,6 +4,7 @@ import type { Random } from "../../../../examples/demo/random.ts";
 import { owedEffects } from "../check/effects.ts";
 import { endedRetention, forgotten } from "../check/excuses.ts";
 import { groupBy } from "../check/group-by.ts";
+import { noteEnds } from "../check/own-routes.ts";
 import { consumer, dayMs, producer, routeName, schemaOf, timing } from "../protocol.ts";
 import { runCommand } from "./commands.ts";
 import { declare } from "./declare.ts";
@@ -27,6 +28,7 @@ export async function cleanUp(world: World, random: Random): Promise<string | un
   const store = world.store(random.pick(world.database.schemas));
   const identities = await deleteOldIds(world, store);
   const ended = await tryRotation(world, store);
+  if (world.setup.ownRoutes === true) await noteEnds(world);
   const purged = await core.createAdmin({ store }).purge({ decidedBeforeMs: 0 }, decider);
   return `${identities} ids deleted, rotation: ${ended}, ${purged} entries purged`;
 }

@@ -20,6 +20,7 @@ import { sendInOwnTransactions } from "./own-transactions.ts";
 import { pauseParts, pauseWithBusyPool, setPause } from "./pause.ts";
 import { sendPremature } from "./premature.ts";
 import { redrive, sendBacklog, sendBurst } from "./producer.ts";
+import { remind } from "./remind.ts";
 import { renameConsumer } from "./rename-consumer.ts";
 import { replayAgain, replayHistory } from "./replay.ts";
 import { resend } from "./resend.ts";
@@ -76,6 +77,7 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   hurry,
   rekey,
   resend,
+  remind,
   explain,
   namesake,
   "own-transactions": sendInOwnTransactions,
