@@ -12,7 +12,7 @@ export function replaceDestinations(
   const replaced = Object.entries(destinations).map(([name, old]): [string, typeof old] => {
     const given: unknown = Object.hasOwn(replacements, name) ? Reflect.get(replacements, name) : old;
     if (given === old || typeof old === "function") return [name, given as typeof old];
-    const own = typeof given === "function" ? { deliver: given } : (given ?? {});
+    const own: object = typeof given === "function" ? { deliver: given } : (given ?? {});
     const rules = "via" in own ? madeDestinationRules : ownDestinationRules;
     const source = isRouteDestination(old) ? { ...old, validate: routes[old.route]!.validate } : old;
     // Never the old `deliver`: a replacement that lacks a function must be refused, and must not send for real.
