@@ -8,12 +8,12 @@ import { showValue } from "../util/show-value.ts";
 import type { RelayOptions } from "../relay/create-relay.ts";
 import type { Destination } from "../relay/destination.ts";
 import { routeDestination } from "../relay/route-destination.ts";
-import { acceptanceOf, issuesOf, jsonIn } from "./accepted-body.ts";
+import { acceptanceOf, issuesOf } from "./accepted-body.ts";
 import { named } from "./check-definition.ts";
 import type { ConsumerDefinition } from "./definition.ts";
 import type { DestinationDefinition } from "./destination-definition.ts";
 import { onlyFitting } from "./fitting-bodies.ts";
-import { isRouteDestination, issuesOnRoute, ownRoute } from "./own-routes.ts";
+import { checkForRoute, isRouteDestination, ownRoute } from "./own-routes.ts";
 import type { Setup } from "./setup.ts";
 
 type Destinations = RelayOptions["destinations"];
@@ -60,12 +60,8 @@ export function effectCheck(definition: ConsumerDefinition): EffectCheck {
       destination(name);
       const declared = destinations[name];
       if (isRouteDestination(declared)) {
-        const found = issuesOnRoute(definition, declared.route, effect);
-        if (!found) return { ...effect, mayBePassed: true };
-        const issues = describeIssues(found, jsonIn(effect.payload)).join("; ");
-        throw invalidEffect(
-          `As JSON, the body of an effect does not fit the schema of the route ${declared.route}: ${issues}`,
-        );
+        checkForRoute(definition, declared.route, effect);
+        return { ...effect, mayBePassed: true };
       }
       const schema = (declared as { readonly validate?: StandardSchemaV1 }).validate;
       if (!schema) return effect;

@@ -1,10 +1,13 @@
 // The routes that a consumer's destinations name: as `route`, and as `failureRoute`.
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { ignore, invalidOption } from "../errors.ts";
+import { ignore, InboxError, invalidOption } from "../errors.ts";
+import { schemasOfType } from "../inbox/handlers/by-type.ts";
+import { ignoresType } from "../inbox/handlers/ignoring.ts";
+import { describeIssues } from "../message/schema.ts";
 import { showValue } from "../util/show-value.ts";
 import type { OwnRoute } from "../relay/route-destination.ts";
 import type { AskedEffect } from "../store/effects/effect.ts";
-import { jsonIn, type Issues } from "./accepted-body.ts";
+import { jsonIn } from "./accepted-body.ts";
 import { namesOf } from "./bind-route.ts";
 import type { ConsumerDefinition } from "./definition.ts";
 import type { DestinationDefinition, RouteDestination } from "./destination-definition.ts";
@@ -13,13 +16,20 @@ import type { DestinationDefinition, RouteDestination } from "./destination-defi
 export const isRouteDestination = (destination: unknown): destination is RouteDestination =>
   (destination as Partial<RouteDestination> | undefined)?.route !== undefined;
 
-/** Throws `invalid-option` if a destination names a route that the consumer does not have. */
-export function checkRouteNames({ routes }: ConsumerDefinition, destination: DestinationDefinition): void {
+/** Throws `invalid-option` if a destination names a route that the consumer does not have, or that would drop its messages. */
+export function checkRouteNames(
+  { routes, protect }: ConsumerDefinition,
+  destination: DestinationDefinition,
+): void {
   for (const option of ["route", "failureRoute"] as const) {
     const name = (destination as Partial<RouteDestination>)[option];
     if (name !== undefined && !Object.hasOwn(routes, name))
       throw invalidOption(
         `${option} must name one of the consumer's routes, not ${showValue(name)}. The routes are: ${Object.keys(routes).join(", ") || "none"}.`,
+      );
+    if (name !== undefined && protect?.kind === "versions" && routes[name]!.protect === undefined)
+      throw invalidOption(
+        `The route ${name} inherits protect: versions(…), which would drop a message whose version is known. Add this to the route: protect: ids().`,
       );
   }
 }
@@ -39,14 +49,31 @@ export const failureRoutes = (definition: ConsumerDefinition): ReadonlyMap<strin
     }),
   );
 
-/** Returns what a route will find wrong with an effect's body, which it gets as JSON. An asynchronous schema is left to the route. */
-export function issuesOnRoute(
+/** No handler lists this type, so it shows what happens to all others. */
+const noType = "\0";
+
+/** Throws `invalid-effect` if a route would ignore an effect's type, or refuse its body as JSON. An asynchronous schema is left to the route. */
+export function checkForRoute(
   { routes }: ConsumerDefinition,
   name: string,
-  { payload }: AskedEffect,
-): Issues | undefined {
-  const schema = routes[name]!.validate as StandardSchemaV1 | undefined;
-  const result = schema?.["~standard"].validate(payload === null ? null : jsonIn(payload));
-  if (result === undefined || !("then" in result)) return result?.issues;
-  return void result.then(ignore, ignore);
+  { type, payload }: AskedEffect,
+): void {
+  const { handler, validate } = routes[name]!;
+  const invalid = (why: string): InboxError =>
+    new InboxError("invalid-effect", `The route ${name} cannot take this effect. ${why}`);
+  if (ignoresType(handler, type ?? noType))
+    throw invalid(
+      `Its handler takes no message ${type === undefined ? "without a type" : `of the type ${showValue(type)}`}.`,
+    );
+  const json = payload === null ? null : jsonIn(payload);
+  for (const schema of validate === undefined
+    ? schemasOfType(handler, type)
+    : [validate as StandardSchemaV1]) {
+    const result = schema["~standard"].validate(json);
+    if ("then" in result) result.then(ignore, ignore);
+    else if (result.issues)
+      throw invalid(
+        `As JSON, its body does not fit the schema: ${describeIssues(result.issues, json).join("; ")}`,
+      );
+  }
 }

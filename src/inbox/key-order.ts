@@ -1,5 +1,6 @@
 import { notesOf } from "../message/create-message.ts";
 import { hasPartitionKey } from "../message/keyless.ts";
+import { isFromOutbox } from "../store/queue/earlier-messages.ts";
 import type { Batch, Item } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
 import type { InboxSettings, Order } from "./options.ts";
@@ -13,7 +14,8 @@ export function leave(context: LaneContext, item: Item): void {
 
 /** Leaves the later messages of the item's key, which were taken with it, in the waiting queue. */
 export function leaveFollowers({ settings }: LaneContext, item: Item): void {
-  if (item.pending !== undefined && settings.order !== "skip") item.pending.grant.isStuck = true;
+  if (item.pending !== undefined && (settings.order !== "skip" || isFromOutbox(item)))
+    item.pending.grant.isStuck = true;
 }
 
 /**
@@ -38,12 +40,13 @@ export const parksKey = ({ keeper, settings }: LaneContext, item: Item): boolean
   (keeper !== undefined || notesOf(item.message)?.sentInOrder === true) &&
   settings.order === "park-key" &&
   !isPassedInQuarantine(item) &&
+  !isFromOutbox(item) &&
   !hasPartitionKey(item.message) &&
   item.message.key !== undefined;
 
 /** What happens to later messages with the item's key if this one fails. */
 export const orderAfter = (settings: InboxSettings, item: Item): Order =>
-  isPassedAfterFailure(settings, item) ? "skip" : settings.order;
+  isPassedAfterFailure(settings, item) || isFromOutbox(item) ? "skip" : settings.order;
 
 /** Whether a worker retries a failed message in its lane, in place of putting it off in the waiting queue. */
 export const waitsInLane = (settings: InboxSettings, item: Item): boolean =>

@@ -47,6 +47,8 @@ export class ScheduledCall {
   readonly closingMs: number;
   /** The attempts of its relays. */
   readonly attempts = { sent: 0, failed: 0 };
+  /** How often a relay may have stored messages for a `failureRoute`. */
+  reports = 0;
   readonly #given: ScheduledCallParts;
   readonly #endsAt: number;
   /** The same schema comes again in each round, but the doctor need not look twice. */

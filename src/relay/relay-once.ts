@@ -136,6 +136,7 @@ export class RelayOnce {
       relay = relayParts({ ...limits, gatherMs: 0 }, { ...options, logger, destinations }, { store, asked });
       sending.relays.push(relay);
       await sendDue(sending, relay);
+      call.reports += options.failureRoutes?.size ?? 0;
       turns = await nextTurns(store, producer, destinations);
       backlogs = await readBacklogs(store, queues);
     }

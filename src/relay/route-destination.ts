@@ -43,13 +43,15 @@ export function routeDestination(route: OwnRoute): Destination {
       // Those messages get later positions when they arrive in the schema, so the new ones would not wait for them.
       if (store.schema !== home.schema && (await waits(home, detourName(consumer, store.schema))))
         return effects.map(() => again(inDetour, { fault: "destination", ambiguous: false }));
-      const messages = effects.map((effect) => forOwnRoute(route, effect));
+      // After downtime, several effects of a key may be due. By default, an effect's time is when it fell due.
+      const inOrder = effects.toSorted((a, b) => Number(a.time ?? 0) - Number(b.time ?? 0));
+      const messages = inOrder.map((effect) => forOwnRoute(route, effect));
       const answers = await inboxDestination({ store, consumer, route: storesAs }).deliverBatch!(
         messages,
         context,
       );
       await hint(store, consumer).catch(ignore);
-      return answers;
+      return effects.map((effect) => answers[inOrder.indexOf(effect)]);
     },
   };
 }

@@ -27,7 +27,7 @@ export interface Store extends StoreCore {
   /** @deprecated Internal. Set for one of many schemas. Puts the pool of an ORM under the same watch as the store's own. */
   readonly guard?: (driver: Driver) => Driver;
   /** @deprecated Internal. Set for one of many schemas. The schema that the function `schema` names for a message, or `undefined` if it names none. */
-  readonly schemaFor?: (message: Message) => string | undefined;
+  readonly schemaFor?: (message: Pick<Message, "tenant" | "producer" | "id" | "key">) => string | undefined;
   /** @deprecated Internal. Begins a transaction of the inbox. A method, so that tests can put faults into transactions. */
   begin(name: ConsumerName, options: BeginOptions): Promise<LaneTransaction>;
 }

@@ -22,7 +22,8 @@ const answers: Record<string, () => DestinationAnswer> = {
 
 async function payouts(t: TestContext) {
   const ends: Message[] = [];
-  const deliver = ({ type }: Effect) => answers[type!]!();
+  const tomorrow = () => again(new Error("Tomorrow."), { fault: "effect", afterMs: 86_400_000 });
+  const deliver = ({ type }: Effect) => (answers[type!] ?? tomorrow)();
   const it = await billing(t, {
     routes: { unpaid: { validate: endedEffect, handler: (one: Message) => void ends.push(one) } as never },
     destinations: { bank: { deliver, failureRoute: "unpaid", retry: { maxAttempts: 2, delayMs: 10 } } },
@@ -96,6 +97,20 @@ describe("a failure route", { concurrency: 4 }, () => {
     await it.pool.query("alter table inbox.waiting drop constraint no_ends");
     await it.ended(1);
     assert.deepEqual([await it.count("quarantine"), await it.count("message")], [1, 1]);
+  });
+
+  test("one scheduled call sends an effect, and handles its refusal", async (t) => {
+    const it = await payouts(t);
+    await it.payOut("refused");
+    await it.consumer.runDue({ timeLimitMs: 60_000 });
+    assert.equal(it.ends.length, 1);
+  });
+
+  test("an effect expires in time during a long wait for its retry", async (t) => {
+    const it = await payouts(t);
+    await it.payOut("patient", { lifetimeMs: 3_600_000 });
+    await it.consumer.runDue({ timeLimitMs: 60_000 });
+    assert.equal(await it.count("waiting where last_code is not null and due_at = expires_at"), 1);
   });
 
   test("its message waits for an earlier message with the effect's key", async (t) => {

@@ -67,6 +67,16 @@ export async function billing(
     ...place,
     admin: createAdmin({ store: await consumer.store("inbox") }),
     consumer,
+    definition,
+    /** Puts off for a day what waits for an earlier message, and counts all that rests so. */
+    async restForADay() {
+      const rest = "now() + interval '1 day'";
+      await place.pool.query(
+        `update inbox.waiting set due_at = ${rest}, put_off_until = ${rest}
+          where position in (select position from inbox.waiting where due_at = put_off_until and due_at > now() for update skip locked)`,
+      );
+      return count("waiting where due_at = put_off_until and due_at > now() + interval '1 hour'");
+    },
     faults,
     reminders,
     inTransaction,

@@ -1,7 +1,16 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { z } from "zod";
-import { retryIn, sent, type Message } from "../../src/index.ts";
+import {
+  byType,
+  ids,
+  quarantine,
+  retryIn,
+  sent,
+  versions,
+  type Message,
+  type MessageHandler,
+} from "../../src/index.ts";
 import { payloadKeys } from "../history/sending.ts";
 import { until } from "../support/wait.ts";
 import { ann, billing, define } from "./later.ts";
@@ -87,15 +96,9 @@ describe("a route destination", { concurrency: 4 }, () => {
         );
 
         // Only the end of the payment can make it due now.
-        await until(async () => {
-          const rest = "now() + interval '1 day'";
-          await it.pool.query(
-            `update inbox.waiting set due_at = ${rest}, put_off_until = ${rest} where due_at = put_off_until and due_at > now()`,
-          );
-          return it.count(
-            "waiting where message_id = 'a' and (state = 'behind' or due_at > now() + interval '1 hour')",
-          );
-        });
+        await until(
+          async () => (await it.restForADay()) + (await it.count("waiting where state = 'behind'")),
+        );
         it.faults.clear();
         if (trouble === "paused") await it.admin.resume(part, ann);
         else if (trouble === "quarantine") await it.retryAll();
@@ -150,6 +153,129 @@ describe("a route destination", { concurrency: 4 }, () => {
     );
   });
 
+  for (const isolation of ["read committed", "serializable"] as const)
+    test(`the end of the earlier message starts all that waited for it, in order, at ${isolation}`, async (t) => {
+      const it = await billing(t, { isolation });
+      it.faults.set("1", "quarantine");
+      await it.pay("hook", "1", "k");
+      const ids = Array.from({ length: 600 }, (_, n) => String(n));
+      const effects = ids.map((id) => ({ destination: "remind", id, key: "k", json: {} }));
+      await it.inTransaction((tx) => it.consumer.outbox.sendAll(tx, effects));
+      await it.start(2);
+      await until(async () => (await it.restForADay()) === 600);
+      it.faults.clear();
+      await it.retryAll();
+      assert.deepEqual(await it.booked(601), ["paid: 1", ...ids.map((id) => `remind: ${id}`)]);
+    });
+
+  for (const trouble of ["fails", "quarantine", "invalid", "paused"] as const)
+    test(`a payment passes a reminder with the trouble "${trouble}", and the next reminder does not`, async (t) => {
+      let isBroken = true;
+      const handler = (one: Message, context: never) => {
+        if (!isBroken || one.id !== "a") return books("remind")(one, context);
+        return trouble === "quarantine" ? quarantine("no") : Promise.reject(new Error("no"));
+      };
+      const validate = z
+        .object({ n: z.number() })
+        .refine(async ({ n }) => n > 0 || !isBroken || trouble !== "invalid");
+      const it = await billing(t, {
+        routes: { remind: { handler, validate, transactions: "shared" } as never },
+      });
+      const part = { consumer: "shop", route: "remind" };
+      if (trouble === "paused") await it.admin.pause(part, ann);
+      for (const [n, id] of ["a", "b"].entries()) await it.send({ id, key: "k", json: { n } });
+      await it.start();
+      await until(() =>
+        it.count(
+          `waiting where queue = 'shop' and message_id = 'b' ${trouble === "paused" ? "" : "and due_at = put_off_until"}`,
+        ),
+      );
+      await it.pay("payments", "1", "k");
+      await it.booked(1);
+      await it.pay("hook", "2", "k");
+      assert.deepEqual(await it.booked(2), ["paid: 1", "paid: 2"]);
+      isBroken = false;
+      if (trouble === "paused") await it.admin.resume(part, ann);
+      else if (trouble !== "fails") await it.retryAll();
+      assert.deepEqual((await it.booked(4)).slice(2), ["remind: a", "remind: b"]);
+    });
+
+  test("after downtime, the effects of a key run in the order in which they fell due", async (t) => {
+    const it = await billing(t);
+    const effect = (id: string, delayMs: number) => ({
+      destination: "remind",
+      id,
+      key: "k",
+      json: {},
+      delayMs,
+    });
+    await it.inTransaction((tx) =>
+      it.consumer.outbox.sendAll(tx, [effect("end", 40), effect("warning", 20)]),
+    );
+    await until(async () => (await it.count("waiting where due_at < now()")) === 2);
+    await it.start();
+    assert.deepEqual(await it.booked(2), ["remind: warning", "remind: end"]);
+  });
+
+  test("while a consumer is renamed, it waits for a message under the other name", async (t) => {
+    const it = await billing(t);
+    it.faults.set("1", "quarantine");
+    const renamed = it.closing(
+      define({ ...it.definition, name: "store", formerConsumer: "shop", outbox: { producer: "shop" } }),
+    );
+    await it.pay("hook", "1", "k");
+    await it.send({ id: "a", key: "k" });
+    await renamed.start(quietly);
+    await it.heldBack();
+    it.faults.clear();
+    await it.start();
+    await it.retryAll();
+    assert.deepEqual(await it.booked(2), ["paid: 1", "remind: a"]);
+  });
+
+  test("a handler's outbox refuses a message for a tenant of another schema, and the consumer's outbox stores it there", async (t) => {
+    const schema = ({ tenant }: { tenant: string }) => `tenant_${tenant.split("/")[0]}`;
+    const effect = (tenant: string) => ({ destination: "remind", id: tenant, tenant, json: {} });
+    const handler: MessageHandler = async (_, { outbox, tx }) => {
+      assert.throws(() => outbox.send(effect("b")), /Use consumer.outbox.send/);
+      for (const tenant of ["a", "a/branch", ""]) outbox.send({ ...effect(tenant), id: `own ${tenant}` });
+      await it.consumer.outbox.send(tx, effect("b"));
+    };
+    const it = await billing(t, { schema, schemas: "tenant_*", routes: { payments: { handler } } }, [
+      "a",
+      "b",
+    ]);
+    await it.consumer.route("payments").process({ tenant: "a", producer: "shop", id: "1", json: {} });
+    const counts = ["a", "b"].map(
+      async (name) => (await it.pool.query(`select from tenant_${name}.waiting`)).rowCount,
+    );
+    assert.deepEqual(await Promise.all(counts), [3, 1]);
+  });
+
+  test("a type that the route ignores, or a body that its type refuses, is refused with the request", async (t) => {
+    const due = { validate: z.object({ n: z.number() }), handler: books("remind") };
+    const handler = byType({ due }, { others: "ignore" });
+    const it = await billing(t, { routes: { remind: { handler } } });
+    await assert.rejects(it.send({ id: "a", type: "deu" }), /of the type "deu"/);
+    await assert.rejects(it.send({ id: "a" }), /without a type/);
+    await assert.rejects(it.send({ id: "a", type: "due" }), /does not fit the schema: n/);
+    assert.equal((await it.send({ id: "a", type: "due", json: { n: 1 } })).fresh, true);
+  });
+
+  test("a route that would inherit versions() is refused, unless it states its protection", () => {
+    const protect = versions({ entity: () => "a", version: () => 1 });
+    const declare = (more: object) => () =>
+      define({
+        name: "shop",
+        pool: () => ({ end() {} }),
+        protect,
+        routes: { due: { handler() {}, ...more } },
+        destinations: { remind: { route: "due" } },
+      } as never);
+    assert.throws(declare({}), /Add this to the route: protect: ids\(\)/);
+    for (const own of [ids(), protect]) declare({ protect: own })();
+  });
+
   test("scheduled calls alone apply it, after the earlier message", async (t) => {
     const it = await billing(t);
     it.faults.set("1", "quarantine");
@@ -202,7 +328,7 @@ describe("a route destination", { concurrency: 4 }, () => {
     const json = { due: new Date() };
     await assert.rejects(it.send({ id: "a", json }), {
       code: "invalid-effect",
-      message: /As JSON.*route remind: due/,
+      message: /route remind .*As JSON.*: due/,
     });
     for (const destination of ["text", "slow"]) await it.send({ id: destination, destination, json });
     await it.consumer.start(quietly);

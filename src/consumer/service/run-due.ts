@@ -115,11 +115,11 @@ export async function runDueWith(parts: DueParts, beforeCleanup: BeforeCleanup):
       call.messages.noteDue(0);
       break;
     }
-    const before = { applied: outcomes.counts().applied, sent: call.attempts.sent };
+    const before = { applied: outcomes.counts().applied, passedOn: call.attempts.sent + call.reports };
     if (due.effects) call.effects.forgetDue();
     await Promise.all([due.messages && workAll(), due.effects && relay?.start({ call }).catch(fail)]);
     due = {
-      messages: workers.length > 0 && call.attempts.sent > before.sent,
+      messages: workers.length > 0 && call.attempts.sent + call.reports > before.passedOn,
       effects: relay !== undefined && outcomes.counts().applied > before.applied,
     };
   }

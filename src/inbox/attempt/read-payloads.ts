@@ -2,6 +2,7 @@ import type { InboxError } from "../../errors.ts";
 import { withData } from "../../message/create-message.ts";
 import type { Message } from "../../message/message.ts";
 import { validateData } from "../../message/schema.ts";
+import { isFromOutbox } from "../../store/queue/earlier-messages.ts";
 import { parksKey } from "../key-order.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -61,7 +62,8 @@ async function validated(
       messages.push(withData(item.message, validation.data));
     } else if (item.position === undefined) {
       unreadable.push({ item, error: validation.error });
-      if (parksKey(context, item)) blocked.add(item.order);
+      if (parksKey(context, item) || (isFromOutbox(item) && item.order !== undefined))
+        blocked.add(item.order);
     } else {
       // Its entry in quarantine moves the log forward, so the records before it must be committed first.
       if (items.length === 0) unreadable.push({ item, error: validation.error });

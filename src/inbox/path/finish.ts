@@ -1,8 +1,9 @@
 // The last step of a message: counts it, logs it, and answers the caller, the broker and the copies. It decides nothing.
 import type { Item } from "../item.ts";
-import { leave } from "../key-order.ts";
+import { leave, leaveFollowers } from "../key-order.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Processed } from "../../message/outcome.ts";
+import { isFromOutbox } from "../../store/queue/earlier-messages.ts";
 import { beforeHandler } from "../../store/queue/unapplied.ts";
 import { announce, compareRoutes } from "../report/announce.ts";
 import { notBegun } from "../run/acknowledgements.ts";
@@ -36,6 +37,8 @@ export function finishAll(context: LaneContext, endings: readonly Ending[]): voi
 
 /** Tells everyone who waits for an item that has its outcome, here or as its copy in the worker of a schema. */
 export function passOutcome(context: LaneContext, item: Item, processed: Processed): void {
+  // It holds no key, so only this keeps the next message of its kind from passing it.
+  if (isFromOutbox(item) && processed.outcome !== "applied") leaveFollowers(context, item);
   item.onSettled(processed, item);
   context.inFlight.leave(context, item, processed);
 }

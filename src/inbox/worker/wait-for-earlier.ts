@@ -3,24 +3,26 @@ import { isFromOutbox, putOffBehindEarlier } from "../../store/queue/earlier-mes
 import { lineOf, type TakenMessage } from "../../store/queue/take.ts";
 
 /**
- * Finds the messages of a take that must not run now. A message from the consumer's own outbox runs only as the first stored message of
- * its key. If only messages of this take come before it, it stays ready, and so do the later ones with its key.
+ * Finds the messages of a take that must not run now. A message from the consumer's own outbox runs only after all earlier ones of its key.
+ * Behind another kind of message in this take, it stays ready, and so do the later ones. Behind its own kind, it may follow in the lane,
+ * because such a message stops its line unless it is applied.
  */
 export async function waitingForEarlier(
   store: StoreCore,
   taken: readonly TakenMessage[],
 ): Promise<ReadonlySet<TakenMessage>> {
   const asking = taken.filter((one) => isFromOutbox(one) && one.key !== undefined);
-  const waiting = new Set<TakenMessage>();
-  if (asking.length === 0) return waiting;
-  const putOff = await putOffBehindEarlier(store, positionsOf(asking), positionsOf(taken));
-  for (const line of Map.groupBy(taken, lineOf).values()) {
-    const running = line.filter(({ position }) => !putOff.has(position));
-    const end = running.findIndex((one, at) => at > 0 && isFromOutbox(one));
-    for (const one of line) if (putOff.has(one.position)) waiting.add(one);
-    if (end > 0) for (const one of running.slice(end)) waiting.add(one);
+  if (asking.length === 0) return new Set();
+  const lines = [...Map.groupBy(asking, lineOf).values()].map(positionsOf);
+  const putOff = await putOffBehindEarlier(store, lines, positionsOf(taken));
+  const { waiting = [], rest = [] } = Object.groupBy(taken, (one) =>
+    putOff.has(one.position) ? "waiting" : "rest",
+  );
+  for (const line of Map.groupBy(rest, lineOf).values()) {
+    const end = line.findIndex((one, at) => at > 0 && isFromOutbox(one) && !isFromOutbox(line[at - 1]!));
+    if (end > 0) waiting.push(...line.slice(end));
   }
-  return waiting;
+  return new Set(waiting);
 }
 
 const positionsOf = (taken: readonly TakenMessage[]): readonly string[] =>

@@ -1,5 +1,5 @@
 // A message from its consumer's own outbox reads the current state, so it waits until no earlier message with its tenant and key is stored.
-// It holds no key meanwhile, because an earlier webhook may need a later one.
+// It never holds its key, because an earlier webhook may need a later one, and a payment must not wait for a reminder that fails.
 import { numberArray, textArray } from "../array.ts";
 import { queryByIndex, queryWithoutSort, type StoreCore } from "../connection.ts";
 
@@ -15,25 +15,31 @@ export const isFromOutbox = ({ producer }: { readonly producer: string }): boole
 export const awaitsEarlier = "(w.due_at = w.put_off_until and not starts_with(w.queue, '>'))";
 
 const ofKey = `select o.position, o.state, o.source, o.message_id from inbox.waiting o
-    where o.queue = w.queue and o.message_key = w.message_key and not starts_with(o.queue, '>')`;
+    where o.queue = own.name and o.message_key = w.message_key and not starts_with(o.queue, '>')`;
 
-/** The first message with the key of the row `w`, in each group of states. By `waiting_key`, `waiting_aside` and `waiting_line`. */
+/**
+ * The first message before the row `w` with its key, in each group of states. By `waiting_key`, `waiting_aside` and `waiting_line`.
+ * While a consumer is renamed, its messages wait under two names.
+ */
 export const firstOfKey = (condition: string): string => `
+select first.*
+  from (select w.queue union select unnest(array[f.consumer, f.former]) from inbox.former_name f where w.queue in (f.consumer, f.former)) own (name)
+ cross join lateral (
   (${ofKey} and o.tenant = w.tenant and o.state in ('ready', 'scheduled') and o.position + 0 < w.position and ${condition}
     order by o.position + 0 limit 1)
   union all
   (${ofKey} and o.tenant = w.tenant and o.state = 'quarantined' and o.position + 0 < w.position order by o.position + 0 limit 1)
   union all
   (${ofKey} and o.holds_key and o.tenant >= w.tenant and (o.tenant, o.position) < (w.tenant, w.position) and ${condition}
-    order by o.tenant, o.position limit 1)`;
+    order by o.tenant, o.position limit 1)) first`;
 
-/** Each wait is twice as long as the last one. */
+/** `$1`: the last message of each line. Each wait is twice as long as the last one. */
 const blockedSql = `
-select w.position::text as "position",
+select w.position::text as last, e.position::text as earlier,
        (statement_timestamp() + least(interval '1 minute', greatest(interval '100 ms', 2 * (w.put_off_until - w.last_failed_at))))::text as due
   from inbox.waiting w
- where w.position = any ($1::text::bigint[])
-   and exists (select from (${firstOfKey("o.position <> all ($2::text::bigint[])")}) e offset 0)`;
+ cross join lateral (select min(e.position) as position from (${firstOfKey("o.position <> all ($2::text::bigint[])")}) e) e
+ where w.position = any ($1::text::bigint[]) and e.position is not null`;
 
 /** By primary key. With this code, it does not count as failing, and no webhook waits for it. */
 const putOffSql = `
@@ -43,16 +49,29 @@ update inbox.waiting w
   from (select * from unnest($1::text::bigint[], $2::text::timestamptz[]) offset 0) as v (position, due)
  where w.position = any (array[v.position]) and w.state || '' in ('ready', 'scheduled')`;
 
-/** Puts off those of these messages that have an earlier one with their key, apart from those in `hand`. Resolves with their positions. */
+/**
+ * Puts off each message of these lines that has an earlier one with its key, apart from those in `hand`. A line has the positions of
+ * one key, in their order. Resolves with the positions that are put off.
+ */
 export async function putOffBehindEarlier(
   store: StoreCore,
-  positions: readonly string[],
+  lines: readonly (readonly string[])[],
   hand: readonly string[],
 ): Promise<ReadonlySet<string>> {
-  const values = [numberArray(positions), numberArray(hand)];
-  const rows = await queryWithoutSort<{ position: string; due: string }>(store, blockedSql, values);
-  const blocked = rows.map(({ position }) => position);
-  if (blocked.length > 0)
-    await queryByIndex(store, putOffSql, [numberArray(blocked), textArray(rows.map(({ due }) => due))]);
-  return new Set(blocked);
+  const byLast = new Map(lines.map((line) => [line.at(-1)!, line]));
+  const values = [numberArray([...byLast.keys()]), numberArray(hand)];
+  const rows = await queryWithoutSort<Record<"last" | "earlier" | "due", string>>(store, blockedSql, values);
+  const blocked = new Map(
+    rows.flatMap(({ last, earlier, due }) =>
+      byLast
+        .get(last)!
+        .flatMap((position) => (BigInt(position) > BigInt(earlier) ? [[position, due] as const] : [])),
+    ),
+  );
+  if (blocked.size > 0)
+    await queryByIndex(store, putOffSql, [
+      numberArray([...blocked.keys()]),
+      textArray([...blocked.values()]),
+    ]);
+  return new Set(blocked.keys());
 }

@@ -175,7 +175,7 @@ begin
                order by w.due_at limit 1) as due
         into seen;
       -- An earlier message of another source goes first, even if nothing has failed. So it begins to hold its key.
-      -- One probe of waiting_key for each key. Only that index has "position + 0".
+      -- One from the consumer's own outbox never does. One probe of waiting_key for each key. Only that index has "position + 0".
       update inbox.waiting w set holds_key = true
        where w.position = any (array(
          select e.position
@@ -187,7 +187,7 @@ begin
              where o.queue = queue_name and o.message_key = k.message_key and o.tenant = k.tenant
                and o.position + 0 >= start and o.position + 0 < k.last
                and o.state in ('ready', 'scheduled') and not starts_with(o.queue, '>')
-               and o.state || '' = 'ready' and o.source <> all (sources) and not o.holds_key
+               and o.state || '' = 'ready' and o.source <> all (sources) and not o.holds_key and not starts_with(o.producer, '>')
              order by o.position + 0 offset 0) e))
          and not w.holds_key;
     end if;
