@@ -5,6 +5,7 @@ import { listStrays } from "../../../src/store/doctor/strays.ts";
 import type { QueueStatus } from "../../../src/store/queue/queue-status.ts";
 import { nextSources } from "../../../src/store/queue/routes.ts";
 import { readSources } from "../../../src/store/queue/read-bodies.ts";
+import { countUncorrected } from "../../../src/store/replay/find-records.ts";
 import { findTenantIds } from "../../../src/store/replay/find-tenant-ids.ts";
 import { recallSpared } from "../../../src/store/queue/spared.ts";
 import { putBackRetries, recallRetries } from "../../../src/store/queue/limited-retries.ts";
@@ -41,6 +42,8 @@ export const routeOperations: Operations = {
     await quarantineMessage(store, name, { ...entryOf(stored("with-letter")), letter });
     return column("select count(*)::int from waiting where queue = '>dead'");
   },
+  "count what a correction has left": ({ store }) =>
+    countUncorrected(store, { of: "given-up", consumer: "given-up#fix" }, ["1"]),
   "wait for an earlier message": async ({ inboxWith, admin, column }) => {
     const consumer = "reminded";
     const inbox = inboxWith({
