@@ -25,7 +25,7 @@ async function payouts(t: TestContext) {
   const tomorrow = () => again(new Error("Tomorrow."), { fault: "effect", afterMs: 86_400_000 });
   const deliver = ({ type }: Effect) => (answers[type!] ?? tomorrow)();
   const it = await billing(t, {
-    routes: { unpaid: { validate: endedEffect, handler: (one: Message) => void ends.push(one) } as never },
+    routes: { unpaid: { validate: endedEffect, handler: (one: Message) => void ends.push(one) } },
     destinations: { bank: { deliver, failureRoute: "unpaid", retry: { maxAttempts: 2, delayMs: 10 } } },
   });
   const pay = (id: string, more = {}) =>

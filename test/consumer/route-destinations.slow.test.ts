@@ -271,7 +271,7 @@ describe("a route destination", { concurrency: 4 }, () => {
         protect,
         routes: { due: { handler() {}, ...more } },
         destinations: { remind: { route: "due" } },
-      } as never);
+      });
     assert.throws(declare({}), /Add this to the route: protect: ids\(\)/);
     for (const own of [ids(), protect]) declare({ protect: own })();
   });
@@ -295,7 +295,7 @@ describe("a route destination", { concurrency: 4 }, () => {
       schemas: "tenant_*",
       payloadKeys,
     };
-    const it = await billing(t, more as never, ["acme"]);
+    const it = await billing(t, more, ["acme"]);
     await it.pool.query(
       "insert into inbox.waiting (position, queue, slot, headers, source) values (1, 'shop@tenant_acme', 0, '{}', 'gone')",
     );
@@ -322,7 +322,7 @@ describe("a route destination", { concurrency: 4 }, () => {
         remind: route(z.object({ due: z.date() })),
         text: route(z.object({ due: z.coerce.date() })),
         slow: route(z.object({}).refine(async () => true)),
-      } as never,
+      },
       destinations: { text: { route: "text" }, slow: { route: "slow" } },
     });
     const json = { due: new Date() };
