@@ -142,7 +142,7 @@ export const events = {
   },
   "own-routes": {
     since: "0.13.0",
-    ownCases: ["stripe", "source", "github,pause-route", "accept,many-schemas,payload-keys,repair"],
+    ownCases: ["stripe", "source", "github,broken-type", "accept,many-schemas,payload-keys,repair"],
     excludes: { "rename-consumer": "a reminder waits only for the messages of the consumer that gets it" },
     heldBackBy: outages,
     ...ownRoutes,

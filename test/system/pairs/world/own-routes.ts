@@ -61,21 +61,28 @@ async function remind(world: World, message: Message): Promise<unknown> {
   if (Date.now() < notBefore) oracle.fail("a reminder runs once, when it is due", `${message.id} is early`);
   const bookings = await database.bookings();
   const requestedAt = journal.reminders.get(message.id)!;
-  const passed = journal.deliveries.find(
-    ({ letter, answer, answeredAt }) =>
-      letter.key === key && answer?.isTaken && answeredAt < requestedAt && !isDone(world, bookings, letter),
-  );
+  // An ignored refund is not stored.
+  const passed = journal.deliveries
+    .filter(({ letter }) => letter.trait !== "refund")
+    .find(
+      ({ letter, answer, answeredAt }) =>
+        letter.key === key && answer?.isTaken && answeredAt < requestedAt && !isDone(world, bookings, letter),
+    );
   if (passed !== undefined && message.key !== undefined)
     oracle.fail("a reminder waits for earlier letters", `${message.id} has passed ${passed.letter.id}`);
   journal.note(`${message.id} runs`);
   return sql`insert into public.followed (id) values (${message.id})`;
 }
 
-/** While the other event still holds letters back, another program requests a reminder for each key, and three texts. */
+/** While the other event still holds letters back, another program requests a reminder for each new key, and three texts. */
 async function request(world: World): Promise<void> {
   const { journal } = world;
   const notBefore = new Date(Date.now() + delayMs);
-  const keys = [...journal.keys.values()];
+  const keys = [...journal.keys.values()].filter(
+    ({ letter }) => !journal.reminders.has(`late-${letter.key}`),
+  );
+  const isAway = journal.spans.some(({ event, to }) => to === Infinity && outages.includes(event));
+  if (isAway || keys.length === 0) return;
   const reminders = keys.map(({ tenant, key, letter }) => {
     const id = `late-${letter.key}`;
     journal.reminders.set(id, journal.note(`${id} is requested`));
@@ -120,13 +127,8 @@ async function check(world: World): Promise<void> {
 export const ownRoutes: Event = {
   // Only a handler shows which key the route gives to a letter.
   prepare: (world) => world.fleet.drain(),
-  meanwhile: (world, traffic) => traffic.then(() => requestOnce(world)),
+  meanwhile: (world, traffic) => traffic.then(() => request(world)),
+  // A partial failure brings keys of its own.
+  end: request,
   finally: check,
 };
-
-/** An outage holds the request back until the event goes on with new traffic. */
-async function requestOnce(world: World): Promise<void> {
-  const { spans, reminders } = world.journal;
-  const isAway = spans.some(({ event, to }) => to === Infinity && outages.includes(event));
-  if (!isAway && ![...reminders.keys()].some((id) => id.startsWith("late-"))) await request(world);
-}

@@ -40,7 +40,7 @@ export async function applyInOwnTransaction(
       .processInTransaction(client, given, async (message) => {
         const statement = await handle(world, { ...release, client: undefined }, message, context);
         for (const effect of effects)
-          await consumer.outbox.send(client, { ...effect, id: message.id, tenant: message.tenant });
+          await consumer.outbox.send(client, { id: message.id, ...effect, tenant: message.tenant });
         return statement;
       });
     await client.query("commit");
