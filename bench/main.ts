@@ -21,6 +21,9 @@ if (name === "reconcile") {
 } else if (name === "resend") {
   const { benchResend } = await import("./resend.ts");
   await benchResend({ rows: quick ? 2_000 : 20_000 });
+} else if (name === "delayed") {
+  const { benchDelayed } = await import("./delayed/main.ts");
+  await benchDelayed({ quick });
 } else if (name === "pages") {
   const { benchPages } = await import("./pages.ts");
   const prismaClient = process.env["PRISMA_CLIENT"]!;
@@ -30,7 +33,7 @@ if (name === "reconcile") {
   await benchIdSize(quick ? 5_000 : 100_000);
 } else {
   process.stderr.write(
-    `There is no benchmark "${name}". Choose from after-crash, cold-start, id-size, idle, ordinary, pages, reconcile, recovery, resend, tenants and waits, ` +
+    `There is no benchmark "${name}". Choose from after-crash, cold-start, delayed, id-size, idle, ordinary, pages, reconcile, recovery, resend, tenants and waits, ` +
       "or choose a workload with --only.\n",
   );
   process.exitCode = 2;
