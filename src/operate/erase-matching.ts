@@ -11,7 +11,8 @@ import { homeName } from "../store/many-schemas/schema-stores.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
 import { lineageOf } from "../store/replay/find-decisions.ts";
 import {
-  linkedEffects,
+  erasing,
+  lockChain,
   mayEraseHistory,
   namedEffects,
   refuseOtherEffects,
@@ -188,16 +189,15 @@ const mayMatch = ({ messages, effects, errors, undecoded, unreadable }: Matches,
 
 /** Those of the named effects that may belong to what was found. For a later run, also those that are erased. */
 const fittingEffects = (
-  [{ store, reachesHistory }, found]: ErasePlan["places"][number],
+  [{ store, reachesHistory, inHand }, found]: ErasePlan["places"][number],
   named: readonly ErasedEffect[],
 ): Promise<ErasedEffect[]> =>
-  transaction(store, async (tx) => {
+  erasing(store, async (tx) => {
     const digests = digestsOf([...found.messages.values()]);
-    const linked = await linkedEffects(tx, { digests, reachesHistory }, named);
-    const own = new Set([...found.effects.keys(), ...linked.flatMap((one) => one.effects)]);
-    return (await namedEffects(tx, reachesHistory, named)).filter(
-      (one) => own.has(one.digest) || !one.hasContent,
-    );
+    const effects = [...found.effects.values()].flatMap(({ digest }) => digest ?? []);
+    const start = { digests, entries: [], effects, reachesHistory, discard: false, inHand };
+    const { own } = await lockChain(tx, start, named);
+    return [...own, ...(await namedEffects(tx, reachesHistory, named)).filter((one) => !one.hasContent)];
   });
 
 /** An effect or an error of a message that matches is a part of that message. */

@@ -13,9 +13,7 @@ import {
   eraseFilters,
   eraseLocked,
   erasing,
-  linkedEffects,
-  lockTargets,
-  unsentEffects,
+  lockChain,
   type Erased,
   type ErasedEffect,
   type Locked,
@@ -83,23 +81,30 @@ function withoutOthers({ entries, bodies }: Locked, messages: readonly Match[]):
 
 /** Erases a part of what was found, but for unprocessed messages, and those that must lead a second run to an effect. */
 export const erasePart = (
-  { store, reachesHistory }: Place,
-  { messages, effects, errors, matching, named, decision: decided, discard, dryRun }: Part,
+  { store, reachesHistory, inHand }: Place,
+  { messages: matches, effects, errors, matching, named, decision: decided, discard, dryRun }: Part,
   decider: Decider,
 ): Promise<{ readonly erased: Erased } & Record<"left" | "dismissed", readonly EraseLeft[]>> =>
   erasing(store, async (connection) => {
-    const digests = digestsOf(messages);
-    const entries = messages.flatMap(({ digest, entry }) => (digest === undefined ? (entry ?? []) : []));
-    const ignored = messages.flatMap((one) => one.ignored ?? []);
-    const reached = await lockTargets(connection, { digests, entries, discard });
-    const locked = withoutOthers(reached, messages);
-    const requested = await linkedEffects(connection, { digests, reachesHistory }, named);
-    const others = [
-      ...effects.flatMap(({ digest }) => digest ?? []),
-      ...requested.flatMap((one) => one.effects),
-    ];
+    const entries = matches.flatMap(({ digest, entry }) => (digest === undefined ? (entry ?? []) : []));
+    const ignored = matches.flatMap((one) => one.ignored ?? []);
+    const start = {
+      digests: digestsOf(matches),
+      entries,
+      effects: effects.flatMap((one) => one.digest ?? []),
+    };
+    const chain = await lockChain(connection, { ...start, reachesHistory, discard, inHand }, named);
+    const {
+      targets: { digests, effects: others },
+      linked: requested,
+      unsent,
+      passedOn,
+    } = chain;
+    const messages = matches.concat(
+      [...passedOn].map(([digest, { via }]) => ({ queue: "", digest, id: via.at(-1)!.id, copies: [digest] })),
+    );
+    const locked = withoutOthers(chain.locked, messages);
     const bundled = effects.filter(({ digest }) => digest === undefined);
-    const unsent = await unsentEffects(connection, { digests, entries, effects: others, reachesHistory });
     const isUnsent = new Set(unsent.map(({ digest }) => digest));
 
     const kept = new Map<string | undefined, EraseLeft["reason"]>();
@@ -116,7 +121,10 @@ export const erasePart = (
     for (const name of discard ? [] : locked.entries.filter(({ open }) => open).flatMap(namesOf))
       kept.set(name, "unprocessed");
     for (const { digest, waits } of discard ? [] : locked.bodies) if (waits) kept.set(digest, "unprocessed");
-    // Only the original leads a second run to its copies.
+    // Only the original leads a second run to the messages of its effects, and to its copies.
+    for (const [digest, link] of [...passedOn].reverse())
+      for (const one of kept.has(digest) ? link.messages : [])
+        kept.set(one, kept.get(digest) === "unprocessed" ? "effects-unsent" : kept.get(digest)!);
     for (const { digest, copies = [] } of messages)
       for (const copy of copies) if (kept.has(copy) && !kept.has(digest)) kept.set(digest, kept.get(copy)!);
 
@@ -141,7 +149,7 @@ export const erasePart = (
       reachesHistory,
       decision: await insertDecision(connection, decider, {
         ...decided,
-        matched: messages.filter((one) => one.ignored ?? going.has(one.digest ?? one.entry ?? "")).length,
+        matched: matches.filter((one) => one.ignored ?? going.has(one.digest ?? one.entry ?? "")).length,
       }),
     };
     const erased = await eraseLocked(connection, targets, { entries: goingEntries, bodies });

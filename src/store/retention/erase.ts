@@ -3,13 +3,13 @@ import { familyOf } from "../../message/descent.ts";
 import type { Identity } from "../../message/message.ts";
 import { printable, showList } from "../../util/show-value.ts";
 import { hexArray, numberArray, textArray } from "../array.ts";
-import { inHandOfCaller } from "../built-work.ts";
+import { inHandOfCaller, type InHand } from "../built-work.ts";
 import { onlyValue, transaction, undone, type Connection, type StoreCore } from "../connection.ts";
 import { lookAgain } from "../queue/parked.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { ignoredDigestSql } from "../ledger/ignored.ts";
-import { requestedNear, requestedWith } from "./requested-with.ts";
+import { requestedNear, requestedWith, withEffects } from "./requested-with.ts";
 
 /** An effect to which the handler gave an id. */
 export interface ErasedEffect {
@@ -113,13 +113,6 @@ const isDerived = "left(e.message_id, 33) in (select d || '-' from unnest($1::te
 /** Effects that the handler requested. Without an id from the handler they begin with the digest of the message. */
 const isEffect = `starts_with(e.queue, '>') and (${isDerived} or e.digest ${among("$2")})`;
 
-/** The identity of the message that a route destination makes of an effect `e`. */
-const passedOnAs = "e.tenant, e.queue || '@' || e.producer, e.message_id";
-/** Whether a row `e` is such a message, for one of the handler's effects. */
-const isPassedOn = `starts_with(e.producer, '>') and (${isDerived} or (e.tenant, e.producer, e.message_id) in (
-  select ${passedOnAs} from inbox.attempt e where ${isEffect}))`;
-const isEffectOrPassedOn = `(${isEffect} or ${isPassedOn})`;
-
 /** By a range of `inbox_history_time`, because the queue of each destination begins with ">". */
 const inEffectHistory = "e.consumer >= '>' and e.consumer < '?'";
 const isKeptEffect = `${inEffectHistory} and e.headers is not null and (${isDerived} or e.digest ${among("$2")})`;
@@ -127,30 +120,37 @@ const isKeptEffect = `${inEffectHistory} and e.headers is not null and (${isDeri
 const hasBody =
   "(e.payload is not null or e.headers <> '{}' or coalesce(e.last_error, e.message_key, e.message_type) is not null)";
 const hasReason = "(e.error <> 'erased' or e.original_headers is not null)";
-const hasAnswer = "(e.result is not null and e.outcome <> 'failed' or e.error is not null)";
+const hasAnswer = "(e.result is not null and e.outcome <> 'failed' or e.error <> 'erased')";
 const effectName = "e.digest, e.tenant, e.producer, e.message_id";
 
-/** Scans. It also finds effects by the queues and ids in parameters 3 and 4. */
+/** Each row of a message or an effect, and whether it holds anything to erase. Without a condition, it leaves out the history. */
+const traces = (inHistory: string | false): string => `
+select e.queue, ${effectName}, ${hasBody} as holds from inbox.waiting e
+union all select e.queue, ${effectName}, ${hasReason} from inbox.quarantine e
+union all select e.queue, ${effectName}, ${hasAnswer} from inbox.attempt e
+${inHistory ? `union all select e.consumer, ${effectName}, e.headers is not null from inbox.inbox_history e where ${inHistory}` : ""}`;
+
+/** Scans. It also finds effects by the queues and ids in parameters 3 and 4. A message with an `outboxProducer` counts as a row of its effect. */
 const storedEffectsSql = (reachesHistory: boolean): string => `
 select ${hexOf("e.digest")} as digest, e.tenant, e.producer, bool_or(e.holds) as "hasContent", bool_or(e.named) as "isNamed",
        substr(e.queue, 2) as destination, e.message_id as id, exists (select from inbox.effect f where f.digest = e.digest) as "hasTime",
-       e.message_id ~ '^[0-9a-f]{32}-[0-9]+$' as "isDerived", e.producer in (select k.consumer from inbox.retention k) as "isOfConsumer"
+       e.message_id ~ '^[0-9a-f]{32}-[0-9]+$' as "isDerived", e.producer in (select k.consumer from inbox.retention k) as "isOfConsumer",
+       json_agg(distinct ${hexOf("e.message")}) filter (where e.message is not null) as "passedOn"
   from (select e.*, (e.queue, e.message_id) in (select * from unnest($3::text::text[], $4::text::text[])) as named
-          from (select e.queue, ${effectName}, ${hasBody} as holds from inbox.waiting e
-                union all select e.queue, ${effectName}, ${hasReason} from inbox.quarantine e
-                union all select e.queue, ${effectName}, ${hasAnswer} from inbox.attempt e
-                ${reachesHistory ? `union all select e.consumer, ${effectName}, e.headers is not null from inbox.inbox_history e where ${inEffectHistory}` : ""}) e) e
+          from (select e.*, null::uuid as message from (${traces(reachesHistory && inEffectHistory)}) e
+                union all
+                select n.queue, inbox.digest_of(n.queue, m.tenant, n.producer, m.message_id), m.tenant, n.producer, m.message_id, m.holds, m.digest
+                  from (${traces(reachesHistory && "true")} union all select e.consumer, ${effectName}, false from inbox.ledger e) m
+                 cross join lateral (select p.queue, substr(m.producer, length(p.queue) + 2) as producer from inbox.producer_slots p
+                                      where starts_with(m.producer, p.queue || '@') order by p.queue desc limit 1) n
+                 where starts_with(m.producer, '>')) e) e
  where e.named or ${isEffect}
  group by e.queue, ${effectName}`;
 
-/** Scans of what waits, and of the bundles. An effect for a route is not done until its message is. */
+/** Scans of what waits, and of the bundles. */
 const unsentSql = `
 select substr(e.queue, 2) as destination, e.message_id as id, ${hexOf("e.digest")} as digest
   from inbox.waiting e where ${isEffect} and e.state <> 'discarded'
-union
-select substr(e.queue, 2), e.message_id, ${hexOf("e.digest")}
-  from inbox.attempt e join inbox.waiting m on (m.tenant, m.producer, m.message_id) = (${passedOnAs})
- where ${isEffect} and m.state <> 'discarded' and m.digest not ${among("$1")}
 union all
 select substr(b.queue, 2), e.message_id, null from inbox.effect_bundle b cross join unnest(b.ids::text[]) as e (message_id) where ${isDerived}`;
 
@@ -220,11 +220,11 @@ update inbox.attempt a set error = 'erased'
 
 /** Scans: this is done rarely. */
 const eraseEffectsSql = [
-  eraseBodies(`${isEffectOrPassedOn} and e.state = 'discarded'`),
-  eraseEntries(isEffectOrPassedOn),
+  eraseBodies(`${isEffect} and e.state = 'discarded'`),
+  eraseEntries(isEffect),
   `
 update inbox.attempt e set result = case when e.outcome = 'failed' then e.result end, error = null
- where ${isEffectOrPassedOn} and ${hasAnswer}
+ where ${isEffect} and ${hasAnswer}
 returning 1`,
 ];
 
@@ -253,13 +253,14 @@ const eraseFiltersSql = eraseFilters(
  * `identity-unknown`, or with `decision-needs` if the message or one of its effects is still to be processed.
  */
 export async function erase(store: StoreCore, request: EraseRequest, decider: Decider): Promise<Erased> {
-  if (inHandOfCaller(store.schema)?.items.some(({ digest }) => digest === request.digest) === true)
+  const inHand = inHandOfCaller(store.schema);
+  if (inHand?.items.some(({ digest }) => digest === request.digest) === true)
     throw new InboxError(
       "decision-needs",
       "A handler cannot erase its own message. Erase it after the commit.",
     );
   return erasing(store, async (connection) => {
-    const erased = await eraseIn(connection, request, decider);
+    const erased = await eraseIn(connection, { ...request, inHand }, decider);
     return request.dryRun ? undone(erased) : erased;
   });
 }
@@ -276,7 +277,7 @@ export const erasing: typeof transaction = async (store, work) => {
 
 async function eraseIn(
   connection: Connection,
-  { consumer, identity, digest, discard, effects }: EraseRequest,
+  { consumer, identity, digest, discard, effects, inHand }: EraseRequest & Pick<Start, "inHand">,
   decider: Decider,
 ): Promise<Erased> {
   const reachesHistory = await mayEraseHistory(connection);
@@ -285,8 +286,17 @@ async function eraseIn(
     for (const row of await connection.rows<{ digest: string }>(siblingsSql(table), [digest, identity.id]))
       digests.add(row.digest);
   for (const row of await connection.rows<{ digest: string }>(repairedSql, [digest])) digests.add(row.digest);
-  const message = { digests: [...digests], entries: [], reachesHistory };
-  const locked = await lockTargets(connection, { ...message, discard });
+  // A history may outlast the time of an effect's request. Other tenants and consumers may use the same id.
+  const stored = await namedEffects(connection, reachesHistory, effects);
+  const timeless = stored.filter(
+    ({ hasTime, tenant, producer, isOfConsumer }) =>
+      !hasTime &&
+      ["", identity.tenant].includes(tenant) &&
+      (!isOfConsumer || producer === familyOf(consumer)),
+  );
+  const start = { digests: [...digests], entries: [], effects: timeless.map((one) => one.digest) };
+  const chain = await lockChain(connection, { ...start, reachesHistory, discard, inHand }, effects);
+  const { targets, locked, linked, unsent, passedOn, own } = chain;
   const known = await connection.rows(knownSql, [digest]);
   const kept = reachesHistory ? await connection.rows(keptSql, [digest]) : [];
   if (known.length + kept.length + locked.entries.length + locked.bodies.length === 0) {
@@ -297,30 +307,18 @@ async function eraseIn(
   }
   const isOpen = locked.entries.some(({ open }) => open);
   if ((isOpen || locked.bodies.some(({ waits }) => waits)) && !discard) {
+    const effect = passedOn.get(locked.bodies.find((one) => !one.isDiscarded)?.digest ?? "")?.via.at(-1);
     throw new InboxError(
       "decision-needs",
-      `The message ${isOpen ? "is in quarantine" : "is waiting"} and needs its payload. To erase it and never process it, ` +
+      `The message ${effect ? `of its effect ${nameOf(effect)} ` : ""}${isOpen ? "is in quarantine" : "is waiting"} and needs its payload. To erase it and never process it, ` +
         "add --discard, or discard: true.",
     );
   }
-  const linked = await linkedEffects(connection, message, effects);
-  const own = new Set(linked.flatMap((one) => one.effects));
-  // A history may outlast the time of an effect's request. Other tenants and consumers may use the same id.
-  const stored = await namedEffects(connection, reachesHistory, effects);
-  const named = stored.filter(
-    ({ digest, hasTime, tenant, producer, isOfConsumer }) =>
-      own.has(digest) ||
-      (!hasTime &&
-        ["", identity.tenant].includes(tenant) &&
-        (!isOfConsumer || producer === familyOf(consumer))),
-  );
-  refuseOtherEffects(effects, [...named, ...stored.filter((one) => !one.hasContent)]);
-  const targets = { ...message, effects: [...own, ...named.map((one) => one.digest)] };
-  const unsent = await unsentEffects(connection, targets);
+  refuseOtherEffects(effects, [...own, ...stored.filter((one) => !one.hasContent)]);
   if (unsent.length > 0) {
     throw new InboxError(
       "decision-needs",
-      `${unsent.length} effects of the message are not sent yet: ${showList(unsent.map(nameOf))}. Wait until they are, or cancel or discard them. If one waits on a route, erase it there with --discard.`,
+      `${unsent.length} effects of the message are not sent yet: ${showList(unsent.map(nameOf))}. Wait until they are, or cancel or discard them.`,
     );
   }
   const decided = { kind: "erase", queue: consumer, subject: { ...identity }, matched: 1 };
@@ -362,12 +360,8 @@ export interface Locked {
  * Locks the rows of messages against workers and decisions, in their order. Workers lock a slot first, and relays lock a history in the order
  * of their effects. So each later lock of the erasure gives way before PostgreSQL looks for a deadlock.
  */
-export async function lockTargets(
-  connection: Connection,
-  targets: Pick<Targets, "digests" | "entries"> & { readonly discard: boolean },
-): Promise<Locked> {
+async function lockTargets(connection: Connection, targets: Start): Promise<Locked> {
   const [digests, unnamed] = [hexArray(targets.digests), numberArray(targets.entries)];
-  void connection.rows("set local lock_timeout = '5s'");
   const entries = await connection.rows<Entry>(lockEntriesSql, [digests, unnamed]);
   const isUnnamed = new Set(targets.entries);
   const positions = [entries, entries.filter(({ id }) => isUnnamed.has(id))].map(positionsOf);
@@ -378,18 +372,59 @@ export async function lockTargets(
   return { entries, bodies };
 }
 
-/** The effects of the targets that are still to be sent, or wait for a decision. */
-export async function unsentEffects(
+type Start = Targets & { readonly discard: boolean; readonly inHand: InHand | undefined };
+
+/**
+ * Locks messages, and follows their effects. The message that a route destination has made of an effect is erased as a message, together
+ * with that effect, and so are its own effects, and so on. But a chain that returns to a destination may be a nightly job for all customers.
+ * So the first effect for that destination is doubtful, and is followed only if the operator has chosen it.
+ */
+export async function lockChain(
   connection: Connection,
-  targets: Targets,
-): Promise<readonly UnsentEffect[]> {
-  if (targets.reachesHistory) await connection.rows(lockEffectHistorySql, effectValues(targets));
-  return connection.rows(unsentSql, effectValues(targets));
+  start: Start,
+  named: readonly ErasedEffect[] | undefined,
+) {
+  const chosen = new Set([...start.effects, ...(named ?? []).map(nameOf)]);
+  const [given, held] = [new Set(start.digests), new Set(start.inHand?.items.map(({ digest }) => digest))];
+  // Each passed-on message, with the messages that have requested its effect, and the effects that lead to it.
+  const found = new Map<string, { messages: readonly string[]; via: readonly StoredEffect[] }>();
+  const jobs = new Set<StoredEffect>();
+  void connection.rows("set local lock_timeout = '5s'");
+  // Workers and relays go on meanwhile, so only a round that finds nothing new is complete.
+  for (;;) {
+    const count = found.size + jobs.size;
+    const passedOn = new Map(found.entries().filter(([, { via }]) => !via.some((one) => jobs.has(one))));
+    const message = { ...start, digests: [...given, ...passedOn.keys()] };
+    const locked = await lockTargets(connection, message);
+    const linked = await linkedEffects(connection, message, named);
+    const targets = { ...message, effects: [...start.effects, ...linked.flatMap((one) => one.effects)] };
+    if (start.reachesHistory) await connection.rows(lockEffectHistorySql, effectValues(targets));
+    const unsent = [...(await connection.rows<UnsentEffect>(unsentSql, effectValues(targets)))];
+    const own = await storedEffects(connection, targets);
+    const requesters = new Map(linked.flatMap((one) => one.effects.map((effect) => [effect, one.messages])));
+    for (const effect of own) {
+      const messages = effect.isDerived ? [effect.id.slice(0, 32)] : (requesters.get(effect.digest) ?? []);
+      const via = found.get(messages[0] ?? "")?.via ?? [];
+      for (const one of via)
+        if (one.destination === effect.destination && !chosen.has(one.digest) && !chosen.has(nameOf(one)))
+          jobs.add(one);
+      for (const digest of effect.passedOn ?? [])
+        if (held.has(digest)) unsent.push(...(start.inHand!.entersHistory ? [effect] : []));
+        else if (!given.has(digest) && !found.has(digest))
+          found.set(digest, { messages, via: [...via, effect] });
+    }
+    if (found.size + jobs.size > count) continue;
+    for (const { messages, via } of found.values())
+      if (via.findIndex((one) => jobs.has(one)) === via.length - 1)
+        linked.push({ messages, effects: [], doubtful: via.slice(-1) });
+    return { targets, locked, linked, unsent, passedOn, own };
+  }
 }
 
 type StoredEffect = Readonly<
   Record<"digest" | "tenant" | "producer" | "destination" | "id", string> &
-    Record<"hasContent" | "hasTime" | "isNamed" | "isDerived" | "isOfConsumer", boolean>
+    Record<"hasContent" | "hasTime" | "isNamed" | "isDerived" | "isOfConsumer", boolean> &
+    Record<"passedOn", readonly string[] | undefined>
 >;
 
 /** What the tables have of the targets' effects, and of those with these names. It locks nothing. */
@@ -411,22 +446,28 @@ export async function storedEffects(
  * If that fits other messages too, the effect is doubtful unless the operator has `named` it. An erasure never passes over a doubtful effect
  * in silence: it reports each as left, or as dismissed if the operator has answered with a list, which may be empty.
  */
-export async function linkedEffects(
+async function linkedEffects(
   connection: Connection,
   { digests, reachesHistory }: Pick<Targets, "digests" | "reachesHistory">,
   named: readonly ErasedEffect[] | undefined,
-): Promise<readonly (Record<"messages" | "effects", readonly string[]> & { doubtful: StoredEffect[] })[]> {
+): Promise<(Record<"messages" | "effects", readonly string[]> & { doubtful: StoredEffect[] })[]> {
   const near = reachesHistory ? await requestedNear(connection, digests) : [];
   const requested = [...(await requestedWith(connection, digests)), ...near];
   const shared = requested.flatMap((one) => (one.isShared ? one.effects : []));
   const rows = await storedEffects(connection, { digests: [], effects: shared, reachesHistory }, named);
   const stored = Map.groupBy(rows, ({ digest }) => digest);
+  // A passed-on message that keeps nothing may still have effects.
+  const passed = rows.flatMap((one) => one.passedOn ?? []);
+  const leads = new Set(await withEffects(connection, passed));
+  const isTarget = new Set(digests);
+  const mayHold = ({ hasContent, passedOn }: StoredEffect): boolean =>
+    passedOn?.some((one) => !isTarget.has(one) && (hasContent || leads.has(one))) ?? hasContent;
   return requested.map(({ messages, tenants, effects, isShared }) => {
     if (!isShared) return { messages, effects, doubtful: [] };
     const possible = effects
       .flatMap((digest) => stored.get(digest) ?? [])
       .filter(({ tenant }) => !tenant || tenants.includes("") || tenants.includes(tenant));
-    const doubtful = possible.filter((one) => one.hasContent && !one.isDerived && !one.isNamed);
+    const doubtful = possible.filter((one) => mayHold(one) && !one.isDerived && !one.isNamed);
     return { messages, effects: possible.flatMap((one) => (one.isNamed ? one.digest : [])), doubtful };
   });
 }
@@ -492,7 +533,7 @@ export async function eraseLocked(
         ignored && textArray(ignored),
         hexArray(digests),
         textArray(applied),
-      ])) + (await count(eraseHistory(`${isKeptEffect} or e.headers is not null and ${isPassedOn}`), named))
+      ])) + (await count(eraseHistory(isKeptEffect), named))
     : 0;
   const erased = {
     bodies: await count(eraseBodiesSql, [positionsOf(bodies)]),

@@ -57,3 +57,15 @@ select a.messages, a.tenants, f.effects, true as "isShared"
 /** The effects that were requested around the time of those messages that only a history knows. */
 export const requestedNear = (connection: Connection, digests: readonly string[]): Promise<Requested[]> =>
   connection.rows(nearSql, [hexArray(digests)]);
+
+/** By primary keys, effect_requested and a scan of the bundles. */
+const withEffectsSql = `
+select replace(m.digest::text, '-', '') as digest from inbox.ledger m
+ where m.digest in (select unnest($1::text::uuid[]))
+   and m.processed_at in (select f.requested_at from inbox.effect f union all select b.requested_at from inbox.effect_bundle b)`;
+
+/** Those of the messages whose transaction has requested an effect. */
+export const withEffects = async (connection: Connection, digests: readonly string[]): Promise<string[]> =>
+  (await connection.rows<{ digest: string }>(withEffectsSql, [hexArray(digests)])).map(
+    ({ digest }) => digest,
+  );
