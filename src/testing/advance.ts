@@ -15,8 +15,8 @@ import { hurry, watchWaiting, type Tried, type WaitingRow } from "./waiting-rows
 const exactSteps = 10;
 /** After so many attempts or `retryIn`, the waits of a message or an effect count as an outage. */
 const exactTries = 100;
-/** Two readings of one due time differ by the real time between them. */
-const toleranceMs = 100;
+/** The database's clock runs on during a round. After so much real time, the round begins no more work, and the kit takes that time back. */
+const roundMs = 200;
 
 /** Before that, nothing is old enough, and a cleanup would take most of a step's time. */
 const shortestWindowSql = `
@@ -28,12 +28,13 @@ update inbox.retention
    set horizon = greatest(horizon, deleted_to + ($1::float8 + least(${usualPace.skewMs}, window_ms / 2)) * interval '1 ms')`;
 
 const isInOutage = (one: Tried): boolean => one.isInOutage || one.attempts + one.freeTries > exactTries;
-const soonest = (all: readonly { dueInMs: number }[]): number =>
-  all.reduce((ms, one) => Math.min(ms, one.dueInMs), Infinity);
+const soonest = (all: readonly number[]): number => all.reduce((a, b) => Math.min(a, b), Infinity);
 
-/** Differs if a round has changed anything, or if something has fallen due meanwhile. */
+/** The end of an earlier message does not wake a put-off one at every isolation level, so each round tries it. */
+const isDue = (row: WaitingRow): boolean => row.state === "put-off" || row.dueInMs <= 0;
+/** Differs if a round has changed anything. */
 const stateOf = (rows: readonly WaitingRow[]): string =>
-  rows.map((row) => [row.id, row.state, row.attempts, row.state !== "put-off" && row.dueInMs <= 0]).join();
+  rows.map((row) => [row.id, row.state, row.attempts, isDue(row)]).join();
 
 /** See `TestKit.advance`. */
 export async function advance({ used, held }: Senders, ms: number, sender?: Consumer): Promise<void> {
@@ -41,22 +42,23 @@ export async function advance({ used, held }: Senders, ms: number, sender?: Cons
   await using copy = sender && used.check(sender).with({});
   const relay = copy && (await (await openPartsOf(copy)).createRelay({ longestInHandMs: 0 }));
   const destinations = sender && definitionOf(sender).destinations;
-  const readAll = watchWaiting(() => used.stores());
+  const readAll = watchWaiting(used);
   const read = async (): Promise<WaitingRow[]> =>
     (await readAll()).filter((row) => row.destination === undefined || isSentBy(sender, row));
-  let hasEnded = true;
+  const move = async (byMs = 0): Promise<void> => used.clock.move(await used.stores(), byMs);
+  const lagMs = (): number => performance.now() - used.clock.stop!.since;
 
   /**
    * Does what is due, and whatever follows from it at once. Messages go first, because a handler may cancel an effect. `exactMs`: until
-   * the next delay, lifetime or counted retry ends. `otherMs`: until the next try in an outage, or the next turn of a rate limit.
+   * the next delay or counted retry ends. `otherMs`, or at most `lastMs`: until the next try in an outage, or the next turn of a rate limit.
    */
-  async function runDue(): Promise<{ successes: number; exactMs: number; otherMs: number }> {
-    for (let round = 0, successes = 0, rows = await read(); round < mostRounds; round++) {
-      const call = new ScheduledCall({ timeLimitMs: Infinity, everyMs: undefined, lookEveryMs: 1 });
+  async function runDue(): Promise<Record<"successes" | "exactMs" | "otherMs" | "lastMs", number>> {
+    for (let round = 0, successes = 0, rows = await read(); round < mostRounds;) {
+      const call = new ScheduledCall({ timeLimitMs: 86_400_000, everyMs: undefined, lookEveryMs: 1 });
+      for (const one of [call.messages, call.effects]) one.isUsedUp = () => one.wasUsed && lagMs() > roundMs;
       const before = stateOf(rows);
       const settled = await held.repeat("due");
-      // The end of an earlier message does not wake a put-off one at every isolation level.
-      const due = rows.filter((row) => (row.state === "put-off" ? hasEnded : row.dueInMs <= 0));
+      const due = rows.filter(isDue);
       await hurry(due.filter(({ state }) => state === "put-off"));
       const ends = await Promise.all(
         (await used.routesOf(due)).map((route) => route.work({ call }).finished),
@@ -64,42 +66,45 @@ export async function advance({ used, held }: Senders, ms: number, sender?: Cons
       // A message from a route destination waits only for stored ones.
       if (due.some(({ destination = "" }) => isRouteDestination(destinations?.[destination])))
         await held.store();
+      if (lagMs() > roundMs) await move();
       if (due.some(({ destination }) => destination !== undefined)) await relay?.start({ call });
       successes += ends.reduce((sum, end) => sum + end.outcomes.applied, settled + call.attempts.sent);
+      const turnMs = (call.effects.dueInMs ?? Infinity) + lagMs();
+      if (due.length + settled > 0) await move();
       rows = await read();
-      hasEnded =
-        settled > 0 || !new Set(due.map(({ id }) => id)).isSubsetOf(new Set(rows.map(({ id }) => id)));
+      if (rows.filter(isDue).length >= due.length) round++;
       if (settled > 0 || stateOf(rows) !== before) continue;
       // An effect that is still due waits for a pause or a rate limit. The relay knows when those end.
       const later = rows.filter(
         (row) => row.state === "scheduled" && (row.dueInMs > 0 || (!row.destination && isInOutage(row))),
       );
-      const { exact = [], other = [] } = Object.groupBy([...later, ...held.firsts()], (one) =>
-        isInOutage(one) ? "other" : "exact",
-      );
-      const expiries = rows.flatMap(({ expiresInMs: dueInMs = 0 }) => (dueInMs > 0 ? [{ dueInMs }] : []));
-      const otherMs = Math.min(soonest(other), call.effects.dueInMs ?? Infinity);
-      return { successes, exactMs: soonest([...exact, ...expiries]), otherMs };
+      const all = [...later, ...held.firsts()];
+      const exactMs = soonest(all.map((one) => (isInOutage(one) ? Infinity : one.dueInMs)));
+      const otherMs = soonest([turnMs, ...all.filter(isInOutage).map((one) => one.dueInMs)]);
+      return { successes, exactMs, otherMs, lastMs: soonest(rows.map((row) => row.lastTryInMs)) };
     }
     throw new Error(
       `advance gave up: handlers have requested more work without a delay ${mostRounds} times in a row. Compute notBefore from message.time, because Date.now() does not move.`,
     );
   }
 
+  await move();
   let outage = { steps: 0, ms: 0 };
   for (let left = ms, next = await runDue(); left > 0;) {
-    if (next.otherMs + toleranceMs >= next.exactMs) outage = { steps: 0, ms: 0 };
-    const otherMs = Math.max(next.otherMs, outage.steps < exactSteps ? 0 : outage.ms);
+    if (next.otherMs >= next.exactMs) outage = { steps: 0, ms: 0 };
+    const otherMs = Math.max(next.otherMs, outage.steps < exactSteps ? 0 : Math.min(outage.ms, next.lastMs));
     const stepMs = Math.min(left, Math.max(1, Math.ceil(Math.min(next.exactMs, otherMs))));
-    await used.clock.move(await used.stores(), stepMs);
-    left -= stepMs;
     // What a process remembers has times that cannot be moved. The consumers read it from PostgreSQL again.
     await used.stop();
+    await move(stepMs);
+    left -= stepMs;
     await clean(used);
+    if (stepMs < Math.min(next.exactMs, next.otherMs)) break;
     next = await runDue();
     if (stepMs < otherMs) continue;
     outage = next.successes > 0 ? { steps: 0, ms: 0 } : { steps: outage.steps + 1, ms: outage.ms + stepMs };
   }
+  await move();
 }
 
 async function clean(used: UsedConsumers): Promise<void> {

@@ -23,7 +23,6 @@ const attemptsSql = "select count(digest)::int from inbox.attempt where not star
 export class HeldDeliveries {
   readonly #used: UsedConsumers;
   readonly #held = new Set<Held>();
-  readonly #now = (): number => performance.now() + this.#used.clock.aheadMs;
 
   constructor(used: UsedConsumers) {
     this.#used = used;
@@ -35,13 +34,14 @@ export class HeldDeliveries {
     delivery: Pick<Held, "again" | "line" | "accept">,
   ): void {
     const untried = { attempts: 0, freeTries: 0, isInOutage: false };
-    if (settle !== "ack") this.#held.add({ ...delivery, dueInMs, dueAt: this.#now() + dueInMs, ...untried });
+    if (settle !== "ack")
+      this.#held.add({ ...delivery, dueInMs, dueAt: this.#used.clock.now() + dueInMs, ...untried });
   }
 
   /** Returns the first delivery of each line. */
   firsts(): readonly Held[] {
     const lines = Map.groupBy(this.#held, (one) => one.line ?? one);
-    return [...lines.values()].map(([one]) => ({ ...one!, dueInMs: one!.dueAt - this.#now() }));
+    return [...lines.values()].map(([one]) => ({ ...one!, dueInMs: one!.dueAt - this.#used.clock.now() }));
   }
 
   /** Repeats deliveries, unless an earlier one of their line stays unsettled. Resolves with how many are settled. */
@@ -49,7 +49,7 @@ export class HeldDeliveries {
     const all = [...this.#held];
     const blocked = new Set<unknown>();
     for (const one of all) {
-      if (!blocked.has(one.line ?? one) && (which === "all" || one.dueAt <= this.#now()))
+      if (!blocked.has(one.line ?? one) && (which === "all" || one.dueAt <= this.#used.clock.now()))
         await this.#try(one);
       if (this.#held.has(one)) blocked.add(one.line ?? one);
     }
@@ -73,7 +73,7 @@ export class HeldDeliveries {
     const counts = (await this.#attempts()) !== before;
     Object.assign(one, {
       error: answer.error ?? "It is busy.",
-      dueAt: this.#now() + (answer.retryAfterMs ?? one.dueInMs),
+      dueAt: this.#used.clock.now() + (answer.retryAfterMs ?? one.dueInMs),
       attempts: one.attempts + Number(counts),
       freeTries: counts ? 0 : one.freeTries + 1,
       isInOutage: !counts && !hasCode(answer.error, "handler-deferred"),

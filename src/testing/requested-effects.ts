@@ -2,6 +2,7 @@ import { parseEffectJson } from "../message/large-integers.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
 import { query, type StoreCore } from "../store/connection.ts";
 import { storedBody, type BodyRow } from "../store/sealer.ts";
+import type { KitClock } from "./kit-clock.ts";
 
 /** An effect that was committed and has not been sent, as plain data. */
 export interface RequestedEffect {
@@ -32,8 +33,8 @@ export const unpackSql =
 const effectsSql = `
 select queue, replace(digest::text, '-', '') as digest, tenant, producer, message_id as id, message_key as key,
        message_type as type, headers, encode(payload, 'hex') as "payloadHex", payload_key_id as "keyId",
-       (extract(epoch from due_at) * 1000)::text as "dueMs"
-  from inbox.waiting
+       (floor(extract(epoch from due_at) * 1000) + $1::float8 + coalesce(trunc(fake_date_s) * 1000, 0))::text as "dueMs"
+  from inbox.waiting, float8(($2::float8 - $1) / 1000 - date_part('epoch', now())) as fake_date_s
  where starts_with(queue, '>') and state in ('ready', 'scheduled', 'behind')
  order by position`;
 
@@ -44,14 +45,14 @@ interface EffectRow extends BodyRow, Pick<RequestedEffect, "id" | "tenant" | "ke
   readonly dueMs: string | undefined;
 }
 
-/** Reads the effects that wait for a relay. `aheadMs`: how far the kit's time is ahead of the database's. */
-export async function requestedEffects(store: StoreCore, aheadMs = 0): Promise<RequestedEffect[]> {
+/** Reads the effects that wait for a relay. */
+export async function requestedEffects(store: StoreCore, clock?: KitClock): Promise<RequestedEffect[]> {
   await query(store, unpackSql);
-  const rows = await query<EffectRow>(store, effectsSql);
-  return Promise.all(rows.map((row) => effectOf(store, row, aheadMs)));
+  const rows = await query<EffectRow>(store, effectsSql, [clock?.movedMs ?? 0, clock?.now() ?? null]);
+  return Promise.all(rows.map((row) => effectOf(store, row)));
 }
 
-async function effectOf({ sealer }: StoreCore, row: EffectRow, aheadMs: number): Promise<RequestedEffect> {
+async function effectOf({ sealer }: StoreCore, row: EffectRow): Promise<RequestedEffect> {
   const { queue, digest, id, tenant, key, type, dueMs } = row;
   const { payload, headers } = await sealer.open({ consumer: queue, digest, identity: row }, storedBody(row));
   const text = payload === null ? undefined : decodeUtf8(payload);
@@ -64,6 +65,6 @@ async function effectOf({ sealer }: StoreCore, row: EffectRow, aheadMs: number):
     headers: { ...headers },
     payload: text ?? payload,
     json: parseEffectJson(text ?? ""),
-    dueAt: dueMs === undefined ? undefined : new Date(Number(dueMs) + aheadMs),
+    dueAt: dueMs === undefined ? undefined : new Date(Number(dueMs)),
   };
 }

@@ -35,7 +35,7 @@ type Read = () => Promise<readonly WaitingRow[]>;
 /** See `TestKit.drain`. */
 export async function drain(senders: Senders, sender: Consumer | undefined): Promise<void> {
   if (sender !== undefined) senders.used.check(sender);
-  const read = watchWaiting(() => senders.used.stores());
+  const read = watchWaiting(senders.used);
   const messages: Read = async () => (await read()).filter((row) => row.destination === undefined);
   const effects: Read = async () => (await read()).filter((row) => canRun(row) && isSentBy(sender, row));
   // An effect may become a message, whose handler requests more effects.

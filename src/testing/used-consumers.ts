@@ -120,12 +120,12 @@ export class UsedConsumers {
   /** Stops the consumers, empties the schemas that `use` has made, and returns to the real time. */
   async reset(): Promise<void> {
     await this.stop();
-    this.clock.set(0);
+    this.clock.set(0, 0);
     for (const restore of this.#restores) await restore();
   }
 
   async close(): Promise<void> {
-    this.clock.set(0);
+    this.clock.set(0, 0);
     await Promise.all(this.#used.map(({ close }) => close().catch(ignore)));
   }
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import {
   defineConsumer,
@@ -478,4 +479,71 @@ test("a reminder waits for a delivered message that keeps failing, as it would f
   isDown = false;
   await pass("5m");
   assert.deepEqual(happened, ["paid", "2h remind due"]);
+});
+
+for (const [max, count, span, expected, callMs] of [
+  [20, 400, 5_000, 100, 0],
+  [10, 100, 1_000, 10, 0],
+  [10, 100, 1_000, 10, 700],
+] as const)
+  test(`a limit of ${max} a second sends ${expected} in ${span} ms, if a call takes ${callMs} ms`, async (t) => {
+    let calls = 0;
+    const { kit, send, pass } = await billingWith(t, {
+      email: { rateLimit: { max } },
+      deliver: () => (calls++, sleep(callMs, sent())),
+    });
+    await send(...Array.from({ length: count }, (_, id) => ({ id: `${id}` })));
+    const before = kit.now().getTime();
+    await pass(span);
+    const extraMs = kit.now().getTime() - before - span;
+    assert.equal(calls, expected);
+    assert.ok(extraMs >= 0 && extraMs < 500, String(extraMs));
+  });
+
+test("the real time of a slow handler makes nothing due, and delays nothing that it requests", async (t) => {
+  const { send, pass, happened } = await billingWith(t, {
+    async remind({ id }, { outbox }) {
+      await sleep(id === "r" ? 2_500 : 0);
+      outbox.send({ destination: "remind", id: `${id}+`, json: {}, delayMs: hourMs });
+    },
+  });
+  await send({ id: "r", destination: "remind" }, { id: "m", delayMs: 2_000 });
+  await pass(0);
+  assert.deepEqual(happened.splice(0), ["0h remind r"]);
+  await pass("2h");
+  assert.deepEqual(happened, ["0h email m", "1h remind r+", "2h remind r++"]);
+});
+
+for (const [retry, lifetimeMs] of [
+  [{ delayMs: 50, maxDelayMs: 200, maxElapsedMs: 57_000 }, minuteMs],
+  [{}, dayMs],
+] as const)
+  test(`an outage ends in quarantine at a deadline shortly before a lifetime of ${lifetimeMs} ms`, async (t) => {
+    const { send, pass, states } = await billingWith(t, {
+      email: { retry },
+      deliver: () => again("no answer", { fault: "destination", ambiguous: true }),
+    });
+    await send({ id: "m", lifetimeMs });
+    await pass("3d");
+    assert.deepEqual(await states(), ["quarantined"]);
+  });
+
+test("an effect behind a rate limit expires at its turn", async (t) => {
+  const { send, pass, happened } = await billingWith(t, { email: { rateLimit: { max: 1, perMs: hourMs } } });
+  await send({ id: "first", key: "k" }, { id: "second", key: "k", lifetimeMs: minuteMs });
+  await pass("30m");
+  assert.deepEqual(happened, ["0h email first"]);
+  await pass("1h");
+  assert.match(happened[1]!, /expired/);
+});
+
+test("with a fake Date, advance moves the kit's time by exactly its span, and dueAt follows", async (t) => {
+  const { kit, send, pass } = await billingWith(t, {});
+  t.mock.timers.enable({ apis: ["Date"], now: new Date("2024-01-01") });
+  const notBefore = new Date("2024-01-04");
+  await send({ id: "now" }, { id: "m", notBefore });
+  await pass("2d");
+  assert.deepEqual(kit.now(), new Date("2024-01-03"));
+  const [effect] = await kit.effects();
+  assert.ok(Math.abs(effect!.dueAt!.getTime() - notBefore.getTime()) < 5_000, String(effect!.dueAt));
 });
