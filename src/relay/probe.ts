@@ -26,7 +26,7 @@ export function keepProbe(
   }
   for (const taken of firstOfKey.values()) {
     const waitMs = pause.waitMs(now, isFresh(taken));
-    if (waitMs > 0) hand.conclude(taken, postponed(taken, waitMs));
+    if (waitMs > 0 && !taken.expired) hand.conclude(taken, postponed(taken, waitMs));
     else allowed.push(taken);
   }
   const alive = allowed.filter(({ expired }) => !expired);

@@ -113,6 +113,20 @@ describe("a failure route", { concurrency: 4 }, () => {
     assert.equal(await it.count("waiting where last_code is not null and due_at = expires_at"), 1);
   });
 
+  test("effects expire while their destination is paused for them", async (t) => {
+    const it = await payouts(t);
+    for (let n = 0; n < 6; n++) await it.payOut(`down ${n}`, { lifetimeMs: 3_600_000 });
+    await it.consumer.runDue({ timeLimitMs: 60_000 });
+    const paused = await it.pool.query(
+      `update inbox.breaker set paused_until = now() + interval '1 hour', version = version + 1,
+              state = jsonb_set(state, '{until}', '{"fresh": 0, "failed": 3600000}') where state ? 'beganAt'`,
+    );
+    assert.equal(paused.rowCount, 1);
+    await it.pool.query("update inbox.waiting set expires_at = now(), due_at = now()");
+    await it.consumer.runDue({ timeLimitMs: 60_000 });
+    assert.equal(it.ends.length, 6);
+  });
+
   test("its message waits for an earlier message with the effect's key", async (t) => {
     const it = await payouts(t);
     it.faults.set("1", "quarantine");

@@ -74,12 +74,13 @@ begin
     if coalesce(cardinality(settled), 0) < cardinality(positions) then
       -- The others are scheduled or quarantined, and their keys are parked. Without an outcome there was no attempt.
       failed_at := clock_timestamp();
-      -- A wait ends with the lifetime, so that the expiry is known in time.
+      -- A wait ends with the lifetime, so that the expiry is known in time. One that is put off after that must not come back at once.
       due := array(select case when d.state = 'scheduled'
                                then least(failed_at + d.delay * interval '1 millisecond',
                                           (select greatest(w.expires_at, failed_at) from inbox.waiting w
-                                            where w.position = d.position and w.expires_at is not null)) end
-                     from unnest(states, delays, positions) with ordinality as d (state, delay, position, n) order by d.n);
+                                            where w.position = d.position and w.expires_at is not null
+                                              and (w.expires_at > failed_at or d.outcome is not null))) end
+                     from unnest(states, delays, positions, outcomes) with ordinality as d (state, delay, position, outcome, n) order by d.n);
       with kept as (
         update inbox.waiting w
            set state = v.state, due_at = v.due_at, holds_key = v.holds and w.message_key is not null,
