@@ -23,13 +23,15 @@ select pg_current_xact_id()::xid::text`;
 
 /**
  * Makes the waits that were set after the transaction $2 count from the time $1, which was $3 for the kit. A failure tells when its wait
- * began, and an effect's time usually tells when it is due. Other waits count as set just now. Searches must begin before the new times.
+ * began, and an effect's time usually tells when it is due. Other waits count as set just now, and one that ends with a lifetime stays.
+ * Searches must begin before the new times.
  */
 const backdateSql = `
 with t as (select to_timestamp($1::float8 / 1000) as at), marks as (update inbox.slot set due_from = '-infinity', next_due = '-infinity' where isfinite(next_due)),
      keys as (update inbox.parked_key set due_at = least(due_at, (table t)) where isfinite(due_at) and age(xmin) < age($2::text::xid))
 update inbox.waiting w set expires_at = case when last_failed_at is null and stored_at > at then expires_at - (now() - at) else expires_at end,
-       due_at = case when due_at <= at or due_at is null then due_at when last_failed_at > at then due_at - (last_failed_at - at) else least(due_at,
+       due_at = case when due_at <= at or due_at is null or due_at = expires_at and last_failed_at is not null then due_at
+                     when last_failed_at > at then due_at - (last_failed_at - at) else least(due_at,
                 greatest(at, due_at - (now() - at), substring(message_time from '^2.*')::timestamptz - ($3::float8 - $1) * interval '1 ms')) end
   from t where age(w.xmin) < age($2::text::xid) and due_at in (held_until, put_off_until) is not true`;
 

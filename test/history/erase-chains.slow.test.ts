@@ -135,16 +135,34 @@ for (const words of ["jane --producer web", `--text ${email} --at-most 1`]) {
     assert.deepEqual([await left(), await left(email)], [[], []]);
   });
 
-  test(`erase ${words} needs --discard for an effect's message in quarantine, and nothing more`, async (t) => {
+  test(`erase ${words} discards an effect's message in quarantine only if the effect is named`, async (t) => {
     const { order, erase, left, admin } = await chains(t);
     await order(janes(to("later", "t/jane", { text: street, fails: true })));
     await order({ bob: to("later", "t/bob", { fails: true }) });
     const early = await erase(words);
     assert.equal(early.code, 3);
     assert.match(early.stderr, /--discard.*t\/jane|t\/jane.*--discard/);
-    assert.equal((await erase(`${words} --discard`)).code, 0);
+    const unnamed = await erase(`${words} --discard`);
+    assert.match(unnamed.stderr, /--effect none: later\/t\/jane\./);
+    assert.deepEqual([unnamed.code, await admin.countQuarantine()], [3, 2]);
+    assert.equal((await erase(`${words} --discard --effect later/t/jane`)).code, 0);
     assert.deepEqual([await left(), await left(email), await admin.countQuarantine()], [[], [], 1]);
   });
+
+  for (const destination of ["mail", "later@night"])
+    test(`erase ${words} spares the other customers of a job that has sent each an effect to ${destination}`, async (t) => {
+      const { order, erase, left, admin } = await chains(t);
+      const sends = ["Bob", "Eve"].map((name) => ({
+        destination,
+        json: { text: `${name}'s bill`, fails: true as const },
+      }));
+      await order(janes(to("later", "settle", { sends })));
+      const before = [await left("Bob's bill"), await admin.countQuarantine()];
+      const first = await erase(`${words} --discard`);
+      assert.match(first.stderr, /--effect none: later\/settle\./);
+      assert.deepEqual([first.code, (await erase(`${words} --discard --effect none`)).code], [3, 0]);
+      assert.deepEqual([await left("Bob's bill"), await admin.countQuarantine()], before);
+    });
 
   const night = (day: number, next: Step): Step => ({
     sends: [{ destination: "mail", json: { text: `Report ${day}` } }, ...next.sends!],

@@ -547,3 +547,14 @@ test("with a fake Date, advance moves the kit's time by exactly its span, and du
   const [effect] = await kit.effects();
   assert.ok(Math.abs(effect!.dueAt!.getTime() - notBefore.getTime()) < 5_000, String(effect!.dueAt));
 });
+
+test("an effect whose backoff outlasts its lifetime is tried once, and expires", async (t) => {
+  let calls = 0;
+  const { send, pass, happened } = await billingWith(t, {
+    deliver: () => (calls++, again(new Error("Later."), { fault: "effect", ambiguous: false })),
+    email: { retry: { delayMs: dayMs, maxDelayMs: dayMs } },
+  });
+  await send({ id: "m", lifetimeMs: 90 * minuteMs });
+  await pass("3h");
+  assert.deepEqual([calls, happened], [1, ["1h expired"]]);
+});

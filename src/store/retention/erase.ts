@@ -376,8 +376,9 @@ type Start = Targets & { readonly discard: boolean; readonly inHand: InHand | un
 
 /**
  * Locks messages, and follows their effects. The message that a route destination has made of an effect is erased as a message, together
- * with that effect, and so are its own effects, and so on. But a chain that returns to a destination may be a nightly job for all customers.
- * So the first effect for that destination is doubtful, and is followed only if the operator has chosen it.
+ * with that effect, and so are its own effects, and so on. But such a message may be a job for all customers. So its effect is doubtful, and
+ * is followed only if the operator has chosen it, if the message would be discarded, has sent several effects to one destination, or leads
+ * to its own destination again.
  */
 export async function lockChain(
   connection: Connection,
@@ -389,6 +390,9 @@ export async function lockChain(
   // Each passed-on message, with the messages that have requested its effect, and the effects that lead to it.
   const found = new Map<string, { messages: readonly string[]; via: readonly StoredEffect[] }>();
   const jobs = new Set<StoredEffect>();
+  const doubt = (one: StoredEffect | undefined): void => {
+    if (one !== undefined && !chosen.has(one.digest) && !chosen.has(nameOf(one))) jobs.add(one);
+  };
   void connection.rows("set local lock_timeout = '5s'");
   // Workers and relays go on meanwhile, so only a round that finds nothing new is complete.
   for (;;) {
@@ -402,12 +406,14 @@ export async function lockChain(
     const unsent = [...(await connection.rows<UnsentEffect>(unsentSql, effectValues(targets)))];
     const own = await storedEffects(connection, targets);
     const requesters = new Map(linked.flatMap((one) => one.effects.map((effect) => [effect, one.messages])));
+    for (const { digest, isDiscarded } of start.discard ? locked.bodies : [])
+      if (!isDiscarded) doubt(found.get(digest ?? "")?.via.at(-1));
+    const sentTo = new Set<string>();
     for (const effect of own) {
       const messages = effect.isDerived ? [effect.id.slice(0, 32)] : (requesters.get(effect.digest) ?? []);
       const via = found.get(messages[0] ?? "")?.via ?? [];
-      for (const one of via)
-        if (one.destination === effect.destination && !chosen.has(one.digest) && !chosen.has(nameOf(one)))
-          jobs.add(one);
+      for (const one of via) if (one.destination === effect.destination) doubt(one);
+      if (sentTo.size === sentTo.add(`${messages[0]} ${effect.destination}`).size) doubt(via.at(-1));
       for (const digest of effect.passedOn ?? [])
         if (held.has(digest)) unsent.push(...(start.inHand!.entersHistory ? [effect] : []));
         else if (!given.has(digest) && !found.has(digest))
