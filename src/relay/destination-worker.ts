@@ -136,7 +136,7 @@ export class DestinationWorker {
     this.#sender = new Sender({
       settings,
       hidden: context.store.hidden,
-      stores: context,
+      stores: () => context,
       hand: this.#hand,
       recipients: this.#recipients,
       gate: guard.gate,

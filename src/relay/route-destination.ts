@@ -23,7 +23,8 @@ export const ownStores: unique symbol = Symbol("own stores");
 
 /** The context that a relay gives to a destination. */
 export interface ContextWithStores extends DeliveryContext {
-  readonly [ownStores]: { readonly store: Store; readonly home: Store };
+  /** A function, because a destination may log its context, and a pool has the database's password. */
+  readonly [ownStores]: () => { readonly store: Store; readonly home: Store };
 }
 
 /** Gives an effect the producer and the headers that its message has on a route of its own consumer. */
@@ -39,7 +40,7 @@ export function routeDestination(route: OwnRoute): Destination {
   return {
     ...repeatableAnyTime({}),
     async deliverBatch(effects, context) {
-      const { store, home } = (context as ContextWithStores)[ownStores];
+      const { store, home } = (context as ContextWithStores)[ownStores]();
       // Those messages get later positions when they arrive in the schema, so the new ones would not wait for them.
       if (store.schema !== home.schema && (await waits(home, detourName(consumer, store.schema))))
         return effects.map(() => again(inDetour, { fault: "destination", ambiguous: false }));

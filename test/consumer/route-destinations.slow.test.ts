@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { inspect } from "node:util";
 import { z } from "zod";
 import {
   byType,
@@ -333,6 +334,17 @@ describe("a route destination", { concurrency: 4 }, () => {
     for (const destination of ["text", "slow"]) await it.send({ id: destination, destination, json });
     await it.consumer.start(quietly);
     assert.deepEqual((await it.booked(2)).sort(), ["remind: slow", "remind: text"]);
+  });
+
+  test("a destination that logs its context shows nothing of the database", async (t) => {
+    let shown = "";
+    const it = await billing(t, {
+      destinations: { email: (_, context) => ((shown = inspect(context, { depth: 20 })), sent()) },
+    });
+    await it.send({ id: "a", destination: "email" });
+    await it.consumer.runDue({ timeLimitMs: 60_000 });
+    assert.match(shown, /signal/);
+    assert.doesNotMatch(shown, /postgres:/);
   });
 
   test("an unknown route or option is refused at once", () => {
