@@ -67,13 +67,21 @@ export const alteredBy = ({ statements }: Upgrade): readonly string[] => [
 ];
 
 /** Returns the statement that runs those of these upgrades that the database lacks. A new database needs none. */
-export const missingUpgrades = (upgrades: readonly Upgrade[]): string =>
-  withVersion(
-    [
-      "if installed = 0 then return; end if;",
-      ...upgrades.map(({ version, statements }) => onlyIf(`installed < ${version}`, statements)),
-    ].join("\n"),
+export function missingUpgrades(upgrades: readonly Upgrade[]): string {
+  const steps = upgrades.flatMap(({ version, statements }) =>
+    statements.map((statement) => `['${version}', ${quoted(statement)}]`),
   );
+  return withVersion(
+    `if installed = 0 then return; end if;
+steps := array[
+${steps.join(",\n")}
+]::text[];
+for n in 1 .. cardinality(steps) / 2 loop
+  if installed < steps[n][1]::int then execute steps[n][2]; end if;
+end loop;`,
+    "\n  steps text[];",
+  );
+}
 
 /**
  * Returns the statement that installs the functions if the version rises, so that an older release never undoes a newer one. In a new schema,
