@@ -352,7 +352,7 @@ const clockReaders: Readonly<Record<string, string>> = {
   "observe/id-watch": "only warns",
   "outbox/check-effect": "turns the application's date into a delay, which the database counts",
   "testing/signed-request": "signatures hold the time of day",
-  "testing/test-kit": "tells a test the time from which its dates count",
+  "testing/kit-clock": "tells a test the time from which its dates count",
 };
 
 test("no machine's wall clock decides anything: leases, windows and schedules are the database's", () => {

@@ -158,7 +158,7 @@ export const bugs: readonly Bug[] = [
     name: "delay-forgotten",
     harm: "An effect with delayMs is sent at once, such as an instalment that is due in 30 days.",
     file: "src/store/effects/send.ts",
-    right: "[delayMs, lifetimeMs].map(",
+    right: "[signedDelay(effect), lifetimeMs].map(",
     wrong: "[lifetimeMs, lifetimeMs].map(",
   },
   {
