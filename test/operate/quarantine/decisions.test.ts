@@ -165,3 +165,15 @@ test("a purge records who deleted entries and why, and refuses a wrong age", asy
   assert.equal(others.length, 1);
   assert.equal(await admin.countQuarantine({ status: "all" }), 1);
 });
+
+test("a discard that comes after a colleague's decision reaches nothing, and does not fail", async (t) => {
+  const { store, admin, pool } = await testStore(t);
+  await put(store, "m1", { key: "k" });
+  const id = await entryId(store, "m1");
+  const decision = await admin.decide("retry", id, ann);
+  const { rows } = await pool.query("select decide($1, 'discard', array[$2::bigint]) as reached", [
+    decision,
+    id,
+  ]);
+  assert.deepEqual(rows, [{ reached: [] }]);
+});

@@ -10,13 +10,12 @@ set enable_bitmapscan = off
 as $$
 declare
   now_at constant timestamptz := clock_timestamp();
-  line text[];
   firsts bigint[];
 begin
-  foreach line slice 1 in array lines loop
+  for n in 1 .. cardinality(lines) / 3 loop
     -- By waiting_aside.
     firsts := array(select w.position from inbox.waiting w
-                     where w.queue = line[1] and w.tenant = line[2] and w.message_key = line[3]
+                     where w.queue = lines[n][1] and w.tenant = lines[n][2] and w.message_key = lines[n][3]
                        and w.due_at = w.put_off_until and not starts_with(w.queue, '>')
                      order by w.position + 0 limit 500 for update skip locked);
     if cardinality(firsts) > 0 then
