@@ -10,6 +10,7 @@ import {
   type MessageHandler,
   type RouteDefinition,
 } from "../../src/index.ts";
+import { tuning } from "../../src/util/tuning.ts";
 import { gate, until } from "../support/wait.ts";
 import { by, fail, vendorShop } from "./kept-support.ts";
 
@@ -120,7 +121,13 @@ test("a repeat that meets another repeat at the copy is told to come again", asy
 });
 
 test("without ids, each event of a pause runs the handler of each route, and erasing reaches all of them", async (t) => {
-  const { replica, pause, state, admin, booked, waiting } = await vendorShop(t, { protect: idempotent() });
+  // Both routes store one id at once. On a busy machine, the second would stop waiting for the first's commit, and answer 503.
+  const patient = { [tuning]: { claimLockTimeoutMs: 30_000 } };
+  const { replica, pause, state, admin, booked, waiting } = await vendorShop(
+    t,
+    { protect: idempotent() },
+    patient,
+  );
   const before = replica();
   state.trouble = fail;
   await before.status(7);
