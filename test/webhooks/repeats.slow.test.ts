@@ -122,7 +122,7 @@ test("a repeat that meets another repeat at the copy is told to come again", asy
 
 test("without ids, each event of a pause runs the handler of each route, and erasing reaches all of them", async (t) => {
   // Both routes store one id at once. On a busy machine, the second would stop waiting for the first's commit, and answer 503.
-  const patient = { [tuning]: { claimLockTimeoutMs: 30_000 } };
+  const patient: object = { [tuning]: { claimLockTimeoutMs: 30_000 } };
   const { replica, pause, state, admin, booked, waiting } = await vendorShop(
     t,
     { protect: idempotent() },
