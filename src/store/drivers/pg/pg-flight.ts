@@ -274,10 +274,7 @@ function createReceiver(
       const entry = current();
       if (entry === undefined) return;
       if (entry.complete) nextResult(entry);
-      const { name, description } = entry.use!;
-      description.fields = fields;
-      if (name !== "" && entry.statement.format === undefined)
-        description.blankRow = Object.fromEntries(fields.map((field) => [field.name, null]));
+      entry.use!.description.fields = fields;
     },
     handleDataRow(message: { fields: readonly (string | null)[] }) {
       const entry = current();
@@ -328,10 +325,10 @@ function rowOf(
   values: readonly (string | null)[],
   parserOf: PgFlightParts["parserOf"],
 ): unknown {
-  const { fields, blankRow } = use!.description;
+  const { fields } = use!.description;
   const asArray = format?.rowMode === "array";
   const list: unknown[] = [];
-  const named: Record<string, unknown> = { ...blankRow };
+  const named: Record<string, unknown> = {};
   for (let i = 0; i < fields.length; i++) {
     const { name, dataTypeID } = fields[i]!;
     const text = values[i] ?? null;

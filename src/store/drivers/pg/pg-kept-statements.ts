@@ -11,11 +11,7 @@ export interface StatementUse {
   readonly parses: boolean;
   /** Whether the server must describe the rows. */
   readonly describes: boolean;
-  readonly description: {
-    fields: readonly PgField[];
-    /** For the inbox's prepared statements. A row that gains some twenty columns one by one becomes a hash table in V8, and a copy does not. */
-    blankRow?: Readonly<Record<string, null>>;
-  };
+  readonly description: { fields: readonly PgField[] };
 }
 
 interface Kept extends StatementUse {
