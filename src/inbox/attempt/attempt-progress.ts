@@ -43,7 +43,7 @@ export interface Started {
 export interface Begun {
   readonly step: "begun";
   readonly tx: LaneTransaction;
-  /** The messages of the transaction. After `lockKeys`, those whose keys others have are left out. */
+  /** The messages of the transaction. After `lockKeysFirst`, those whose keys others have are left out. */
   readonly batch: Batch;
   /** Whether the claim itself waits for the key, which saves a round trip. */
   readonly waitsInClaim: boolean;

@@ -41,22 +41,19 @@ export async function begin({ context, given, way, lane, keys, end, handles }: A
 }
 
 /**
- * Whether the keys are locked before the claim: if there are several, or one was held at the last attempt. Otherwise the ids would be held
- * during a long wait for a key, and each duplicate would wait too.
+ * Locks the keys before the claim, if there are several, or one was held at the last attempt. Otherwise the ids would be held during a long
+ * wait for a key, and each duplicate would wait too. `undefined`: there is nothing to lock yet.
+ *
+ * Resolves with the batches to try, without the messages whose keys others have. Only a single batch may go on in this transaction.
  */
-export const locksKeysFirst = ({ keys, handles }: Attempt): boolean =>
-  keys !== undefined && ((handles && keys.turn.hasSeveral) || keys.hasMissed);
-
-/** Resolves with the batches to try, without the messages whose keys others have. Only a single batch may go on in this transaction. */
-export async function lockKeys(attempt: Attempt, { tx }: Begun): Promise<readonly Batch[]> {
+export function lockKeysFirst(attempt: Attempt, { tx }: Begun): Promise<readonly Batch[]> | undefined {
   const { context, given, lane, keys, handles } = attempt;
-  if (handles && keys?.turn.hasSeveral === true) {
-    const held = await tx.tryKeys();
-    if (held.size > 0) context.pace.missedKey();
-    return withFreeKeys(context, given, { lane, held });
-  }
-  await keys?.wait.lock(tx, true);
-  return [given];
+  if (handles && keys?.turn.hasSeveral === true)
+    return tx.tryKeys().then((held) => {
+      if (held.size > 0) context.pace.missedKey();
+      return withFreeKeys(context, given, { lane, held });
+    });
+  return keys?.hasMissed === true ? keys.wait.lock(tx, true).then(() => [given]) : undefined;
 }
 
 /** Stores the ids, and resolves with which messages are new. */
