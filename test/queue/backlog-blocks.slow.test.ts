@@ -1,10 +1,11 @@
-// Rule: what a take reads does not grow with the backlog of a key in hand.
+// Rule: what a take reads does not grow with the backlog of a key in hand, not even beside an old writing transaction.
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test, type TestContext } from "node:test";
 import { openSlots } from "../../src/store/queue/slots.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { effect, until } from "../relay/support.ts";
+import { onTestEnd } from "../support/cleanup.ts";
 import { TestRoute } from "../support/route.ts";
 
 type Kind = "effects" | "messages" | "messages of a route";
@@ -16,6 +17,10 @@ interface Explained {
 /** Resolves with the blocks that a top-up reads to find one new row behind the backlog. */
 async function blocksBehind(t: TestContext, kind: Kind, backlog: number): Promise<number> {
   const { store, pool, commit, outbox } = await testOutbox(t);
+  // An application's long job, which has written but has not used the inbox.
+  const job = await pool.connect();
+  onTestEnd(t, () => job.release(true));
+  await job.query("begin; select pg_current_xact_id()");
   const queue = kind === "effects" ? ">there" : "accounting";
   const inbox = new TestRoute({ store, consumer: "accounting", route: "orders" });
   async function add(tenant: string, count: number): Promise<unknown> {

@@ -94,6 +94,39 @@ test("a row that commits late is not overtaken by the next one of its key", asyn
   assert.deepEqual(idsOf(await take()), ["b1", "b2"]);
 });
 
+test("nor behind a long backlog, if its transaction has rolled back to a savepoint", async (t) => {
+  const { request, take, commit, outbox, inputOf } = await oneSlot(t);
+  await request("a1", "a2", "a3");
+  await take();
+  await commit(async (tx) => {
+    await outbox.send(tx, inputOf("b1"));
+    await tx.query("savepoint s; rollback to s");
+    for (let n = 0; n < 25; n++) await request(...Array.from({ length: 10 }, (_, i) => `a-${n}-${i}`));
+    for (let takes = 0; takes < 4; takes++) assert.deepEqual(await take(), []);
+  });
+  await request("b2");
+  assert.deepEqual(idsOf(await take()), ["b1", "b2"]);
+});
+
+test("a message whose transaction stays open for long is not overtaken by the next one of its key", async (t) => {
+  const { store, take, slots, pool, commit } = await oneSlot(t, "accounting");
+  const route = new TestRoute({ store, consumer: "accounting", route: "orders" });
+  const messageOf = (id: string) => ({ producer: "shop", id, tenant: id[0]!, key: "shared", payload: "{}" });
+  await commit(async (tx) => {
+    await route.acceptInTransaction(tx, messageOf("b1"));
+    for (const id of ["a1", "a2", "a3", "a4"]) {
+      await route.accept(messageOf(id));
+      await pool.query("update slot set next_at = next_at - interval '3 seconds'");
+      const taken = await take({ slots: "free", done: slots.finished() });
+      assert.deepEqual(idsOf(taken), [id]);
+      await pool.query("delete from waiting where position = $1", [taken[0]!.position]);
+      slots.done(taken[0]!);
+    }
+  });
+  await route.accept(messageOf("b2"));
+  assert.deepEqual(idsOf(await take({ slots: "free", done: slots.finished() })), ["b1", "b2"]);
+});
+
 test("a row that becomes ready again behind the marks is found", async (t) => {
   const { request, take, passAll, pool, store } = await oneSlot(t);
   await request("b1", "a1", "a2", "a3");

@@ -22,11 +22,17 @@ declare
   reach bigint;
 begin
   select s.* into held from inbox.slot s where s.queue = queue_name and s.slot = slot_number;
+  rest := greatest(held.passed_to, from_position);
   -- An open transaction may still commit a row behind a mark, and the next row of its key would then overtake it.
   settled := pg_snapshot_xmin(pg_current_snapshot()) >= held.next_passed_xmax;
+  -- A few rows cost less to read again than the question does.
+  if not settled and (select w.position < held.next_passed from inbox.waiting w
+                       where w.queue = queue_name and w.state = 'ready' and (w.slot, w.position) >= (slot_number, rest) and w.slot <= slot_number
+                       order by w.slot, w.position offset 200 limit 1) then
+    settled := not inbox.holds_position(held.next_passed_xmax);
+  end if;
   -- After that, because one of those transactions may have just committed a bundle, whose effects are not rows yet.
   select b.position into bundle from inbox.effect_bundle b where b.queue = queue_name order by b.position limit 1;
-  rest := greatest(held.passed_to, from_position);
   start := greatest(inbox.passed_from(held.passed_to, held.passed_lines, held.passed_at, busy), from_position);
   reach := greatest(rest, case when settled then least(held.next_passed, bundle) end);
   -- Both by waiting_ready.

@@ -169,11 +169,12 @@ begin
         update inbox.slot s set in_hand = held.in_hand where s.queue = queue_name and s.slot = free.slot;
         perform inbox.finish_cancellations(queue_name, free.slot, held.lost);
       end if;
-      -- Before the search: what was committed behind the next marks is visible by now, or is in a bundle. Effects are
-      -- requested in transactions that may be open for long. Messages are stored in short ones, and these do not wait for
-      -- the long ones.
-      settled := coalesce(pg_snapshot_xmin(pg_current_snapshot()) >= held.next_xmax
-                          or (not is_destination and held.next_at < started - interval '2 seconds'), true);
+      -- Before the search: what was committed behind the next marks is visible by now, or is in a bundle.
+      settled := coalesce(pg_snapshot_xmin(pg_current_snapshot()) >= held.next_xmax, true);
+      if not settled and held.next_at < started - interval '2 seconds' then
+        settled := not inbox.holds_position(held.next_xmax);
+        held.next_at := started;
+      end if;
       select b.position into bundle from inbox.effect_bundle b where b.queue = queue_name order by b.position limit 1;
       if free.whole and held.passed_to is not null then
         update inbox.slot s set passed_to = null where s.queue = queue_name and s.slot = free.slot;

@@ -1,0 +1,16 @@
+-- Whether a transaction with a lower number than this one has got a position, and is still open. Only such a transaction can commit a
+-- row behind a mark. It keeps its lock on the sequence until it ends. Reading pg_locks briefly holds up other sessions, so ask rarely.
+create or replace function inbox.holds_position(before xid8)
+returns bool
+language plpgsql
+set jit = off
+as $$
+begin
+  return exists (
+    select from pg_catalog.pg_locks l group by l.virtualtransaction
+    having bool_or(l.relation = 'inbox.position'::regclass and l.database = (select d.oid from pg_catalog.pg_database d where d.datname = current_database()))
+       and bool_or(l.mode = 'ExclusiveLock' and age(l.transactionid) > age(xid(before))));
+exception when insufficient_privilege then
+  return true;
+end
+$$;
