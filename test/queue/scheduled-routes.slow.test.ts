@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import { defineConsumer, type RouteContext } from "../../src/index.ts";
@@ -80,4 +80,55 @@ test("a scheduled call goes on if a key's last message in hand ends during a tak
   for (let n = 0; n < 100; n++) await consumer.route("orders").accept(message(`m${n}`, "k"));
   await consumer.runDue({ timeLimitMs: 120_000 });
   assert.deepEqual({ applied, heldTakes }, { applied: 100, heldTakes: 1 });
+});
+
+/** A service of `orders` alone has a backlog of one key, and an old refund waits in the same slot. */
+async function besideBacklog(t: TestContext) {
+  const { pool, schema } = await testOutbox(t);
+  const applied = { orders: 0, refunds: 0 };
+  const routes = {
+    orders: { handler: () => sleep(20).then(() => void applied.orders++) },
+    refunds: { handler: () => void applied.refunds++ },
+  };
+  const define = <Routes extends Partial<typeof routes>>(own: Routes) =>
+    defineConsumer({ name: "shop", pool, schema, logger: keepLog().logger, routes: own });
+  const all = define(routes);
+  const ofTenant = (tenant: string, id: string) => ({ producer: "shop", id, tenant, key: "k", json: {} });
+  for (let n = 0; n < 3_000; n++) await all.route("orders").accept(ofTenant("a", `order-${n}`));
+  async function addRefund(): Promise<void> {
+    await until(() => applied.orders > 0);
+    await all.route("refunds").accept(ofTenant("b", "refund"));
+    await pool.query("update waiting set stored_at = now() - interval '1 minute' where source = 'refunds'");
+  }
+  return {
+    applied,
+    addRefund,
+    orders: define({ orders: routes.orders }),
+    refunds: define({ refunds: routes.refunds }),
+  };
+}
+
+test("a scheduled call gets its slot from a service that lacks its route, and has a backlog there", async (t) => {
+  const { applied, addRefund, orders, refunds } = await besideBacklog(t);
+  const service = await orders.start();
+  onTestEnd(t, () => service.stop());
+  await addRefund();
+  await refunds.runDue({ timeLimitMs: 120_000 });
+  assert.equal(applied.refunds, 1);
+  assert.ok(applied.orders < 3_000);
+});
+
+test("a scheduled call does not wait for a service that runs its route too", async (t) => {
+  const { pool, schema } = await testOutbox(t);
+  const running = Promise.withResolvers<void>();
+  const mayEnd = Promise.withResolvers<void>();
+  const routes = { orders: { handler: () => (running.resolve(), mayEnd.promise) } };
+  const define = () => defineConsumer({ name: "shop", pool, schema, logger: keepLog().logger, routes });
+  await define().route("orders").accept(message("m1", "k"));
+  await pool.query("update waiting set stored_at = now() - interval '1 minute'");
+  const service = await define().start();
+  onTestEnd(t, () => (mayEnd.resolve(), service.stop()));
+  await running.promise;
+  assert.equal((await define().runDue({ timeLimitMs: 120_000 })).nextDueInMs, 0);
+  assert.equal((await pool.query("select from slot where wanted_for = '{orders}'")).rowCount, 1);
 });

@@ -18,7 +18,7 @@ export interface RunDueOptions {
    * When time is up, it rolls back unfinished handlers without counting an attempt, and aborts effects that are still being
    * sent. If the database hangs, it rejects at the limit. If just one of several databases or schemas is unavailable, it
    * finishes the work in the others before it rejects. It never waits for delayed effects, future retries, paused consumers,
-   * destinations that are down, or other calls.
+   * destinations that are down, or other calls. It may wait for handlers of a running service that lacks one of its routes.
    */
   readonly timeLimitMs: number;
   /**

@@ -2,6 +2,7 @@ import { ignore } from "../../../src/errors.ts";
 import { testOutbox } from "../../support/outbox.ts";
 import { SlotLeases, type LeaseRequest } from "../../../src/queue/slot-leases.ts";
 import { cancelledInHand } from "../../../src/store/effects/cancelled-in-hand.ts";
+import { awaitsSlot } from "../../../src/store/queue/awaited-slots.ts";
 import { callBackEffects } from "../../../src/store/queue/limited-retries.ts";
 import { openSlots } from "../../../src/store/queue/slots.ts";
 import type { Store } from "../../../src/store/store.ts";
@@ -69,8 +70,10 @@ export const topUpOperations: Operations = {
       ],
     );
     await refunds.take({ sources: ["refunds"] });
+    const awaits = await awaitsSlot(store, "topped", ["refunds"]);
     for (const one of taken) orders.slots.done(one);
     await orders.take({ maxMessages: 0, served: ["orders"], done: orders.slots.finished() });
-    return taken.map(({ id }) => id);
+    const { rows: asked } = await pool.query<{ holds: boolean }>("select holds_position('3') as holds");
+    return [taken.map(({ id }) => id), awaits, asked];
   },
 };
