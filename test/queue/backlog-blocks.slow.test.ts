@@ -5,7 +5,6 @@ import { test, type TestContext } from "node:test";
 import { openSlots } from "../../src/store/queue/slots.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { effect, until } from "../relay/support.ts";
-import { onTestEnd } from "../support/cleanup.ts";
 import { TestRoute } from "../support/route.ts";
 
 type Kind = "effects" | "messages" | "messages of a route";
@@ -17,10 +16,6 @@ interface Explained {
 /** Resolves with the blocks that a top-up reads to find one new row behind the backlog. */
 async function blocksBehind(t: TestContext, kind: Kind, backlog: number): Promise<number> {
   const { store, pool, commit, outbox } = await testOutbox(t);
-  // An application's long job, which has written but has not used the inbox.
-  const job = await pool.connect();
-  onTestEnd(t, () => job.release(true));
-  await job.query("begin; select pg_current_xact_id()");
   const queue = kind === "effects" ? ">there" : "accounting";
   const inbox = new TestRoute({ store, consumer: "accounting", route: "orders" });
   async function add(tenant: string, count: number): Promise<unknown> {
@@ -39,6 +34,9 @@ async function blocksBehind(t: TestContext, kind: Kind, backlog: number): Promis
   await pool.query("select unpack($1, 100000)", [queue]);
   await pool.query("analyze waiting");
 
+  // An application's long job, which has written but has not used the inbox.
+  const job = await pool.connect();
+  await job.query("begin; select pg_current_xact_id()");
   const client = await pool.connect();
   try {
     const sources = kind === "messages of a route" ? "'{orders}'" : "null";
@@ -69,6 +67,7 @@ async function blocksBehind(t: TestContext, kind: Kind, backlog: number): Promis
     return Math.min(...blocks.slice(8));
   } finally {
     client.release();
+    job.release(true);
   }
 }
 

@@ -90,11 +90,10 @@ async function besideBacklog(t: TestContext) {
     orders: { handler: () => sleep(20).then(() => void applied.orders++) },
     refunds: { handler: () => void applied.refunds++ },
   };
-  const define = <Routes extends Partial<typeof routes>>(own: Routes) =>
-    defineConsumer({ name: "shop", pool, schema, logger: keepLog().logger, routes: own });
-  const all = define(routes);
+  const options = { name: "shop", pool, schema, logger: keepLog().logger };
+  const all = defineConsumer({ ...options, routes });
   const ofTenant = (tenant: string, id: string) => ({ producer: "shop", id, tenant, key: "k", json: {} });
-  for (let n = 0; n < 3_000; n++) await all.route("orders").accept(ofTenant("a", `order-${n}`));
+  for (let n = 0; n < 1_500; n++) await all.route("orders").accept(ofTenant("a", `order-${n}`));
   async function addRefund(): Promise<void> {
     await until(() => applied.orders > 0);
     await all.route("refunds").accept(ofTenant("b", "refund"));
@@ -103,8 +102,8 @@ async function besideBacklog(t: TestContext) {
   return {
     applied,
     addRefund,
-    orders: define({ orders: routes.orders }),
-    refunds: define({ refunds: routes.refunds }),
+    orders: defineConsumer({ ...options, routes: { orders: routes.orders } }),
+    refunds: defineConsumer({ ...options, routes: { refunds: routes.refunds } }),
   };
 }
 
@@ -115,7 +114,7 @@ test("a scheduled call gets its slot from a service that lacks its route, and ha
   await addRefund();
   await refunds.runDue({ timeLimitMs: 120_000 });
   assert.equal(applied.refunds, 1);
-  assert.ok(applied.orders < 3_000);
+  assert.ok(applied.orders < 1_500);
 });
 
 test("a scheduled call does not wait for a service that runs its route too", async (t) => {
