@@ -7,6 +7,7 @@ import { isNotTaken, notTakenResult } from "../inbox/handlers/ignoring.ts";
 import { notesOf } from "../message/create-message.ts";
 import { requestStateOf } from "../inbox/stored-webhooks/request-state.ts";
 import type { Message } from "../message/message.ts";
+import { isAnswer } from "../relay/answer.ts";
 import { isThenable } from "../util/is-thenable.ts";
 import type { Exchange, Keeping } from "../webhooks/exchange.ts";
 import { withRequest } from "../webhooks/read/served-request.ts";
@@ -72,12 +73,17 @@ export const bindBatch =
   (...given: Given): unknown =>
     whenSettled(handleBatch(...given), (value) => readResult(value, binding, true));
 
-/** Throws if the result is a response which says that the handler has failed. */
+/** Throws if the result is a destination's answer, or a response which says that the handler has failed. */
 function readResult(
   value: unknown,
   { commitsRefusal, returnsResponse }: Binding,
   isOfCall: boolean,
 ): unknown {
+  if (isAnswer(value))
+    throw new InboxError(
+      "invalid-handler",
+      "A handler returned sent(), again() or refused(), which are for destinations. Use outbox.send(), retryIn() or quarantine().",
+    );
   if (!isResponse(value)) return value;
   const { status } = value;
   if (status < 200 || status > 499) {

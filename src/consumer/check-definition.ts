@@ -5,7 +5,7 @@ import { toFormat } from "../message/formats/formats.ts";
 import { senderIn } from "../message/senders/sender.ts";
 import { showValue } from "../util/show-value.ts";
 import { checkOptions, checkValues } from "../util/options/option-rules.ts";
-import { refuseUnknownNames } from "../util/options/unknown-names.ts";
+import { nearName, refuseUnknownNames } from "../util/options/unknown-names.ts";
 import { sendersOf } from "../webhooks/http-options.ts";
 import { readDeadLetters } from "./dead-letters.ts";
 import {
@@ -80,6 +80,7 @@ function checkRoute(name: string, route: AnyRoute): void {
   if (typeof route !== "object")
     throw invalidOption("A route must be an object, such as { format, handler }.");
   checkOptions("", route, routeRules);
+  refuseOptionsIn(route.handler);
   const { source, webhook, format } = route;
   if (route.ignore !== undefined && format === "idempotency-key")
     throw invalidOption(
@@ -96,6 +97,16 @@ function checkRoute(name: string, route: AnyRoute): void {
   for (const option of ["mode", "maxInHand", "maxInHandBytes", "kept"] as const)
     if (route[option] !== undefined && webhook !== undefined)
       throw invalidOption(`${option} is for a route with a source.`);
+}
+
+/** An option beside `handleBatch` would be ignored. The object may have helpers and state, and an instance of a class may have any member. */
+function refuseOptionsIn(handler: object): void {
+  if (Object.getPrototypeOf(handler) !== Object.prototype) return;
+  for (const [name, value] of Object.entries(handler)) {
+    const option = nearName(name, { ...consumerRules, ...routeRules });
+    if (option !== undefined && value !== undefined && typeof value !== "function")
+      throw invalidOption(`There is no option handler.${name}. Give ${option} to the route or the consumer.`);
+  }
 }
 
 function checkWebhook({ format, handler }: AnyRoute, webhook: Webhook): void {
@@ -129,7 +140,7 @@ function checkWebhook({ format, handler }: AnyRoute, webhook: Webhook): void {
 
 function checkDestination(_name: string, destination: DestinationDefinition): void {
   if (typeof destination === "function") return;
-  if (isRouteDestination(destination)) return checkOptions("", destination, routeDestinationRules);
+  if (isRouteDestination(destination)) return checkOptions<object>("", destination, routeDestinationRules);
   const { via, deliver } = (destination ?? {}) as Partial<OwnDestination & MadeDestination>;
   if (typeof (via ?? deliver) !== "function")
     throw invalidOption(

@@ -15,7 +15,8 @@ import { checkProducer, defining } from "./check-producer.ts";
 import { consumerOutbox, type ConsumerOutbox } from "./consumer-outbox.ts";
 import { changeRules } from "./definition-rules.ts";
 import type { ConsumerChanges, ConsumerDefinition, GivenDefinition, PoolOption } from "./definition.ts";
-import type { Addressed, EffectsOf } from "./destination-definition.ts";
+import type { Addressed, EffectsOf, JsonOf } from "./destination-definition.ts";
+import type { NotAnswering } from "./mistake-types.ts";
 import { openConsumer, type OpenConsumer } from "./open-consumer.ts";
 import { replaceDestinations } from "./replace-destinations.ts";
 import type { SenderWebhook } from "./route-definition.ts";
@@ -25,10 +26,11 @@ import { atFirstUse } from "./setup.ts";
 import { reportStrays, startConsumer, type StartOptions } from "./start-consumer.ts";
 import { resolveRoutes } from "./with-sender.ts";
 
-/** A declared consumer. It makes its pool at the first call that needs it. `Name`: the names of its routes. `Effects`: what it can send. */
+/** A declared consumer. It makes its pool at the first call that needs it. `Name`: the names of its routes. `Effects`: what it can send. `Schemas`: the `validate` of each route. */
 export interface Consumer<
   Name extends string = string,
   Effects extends Addressed = Addressed,
+  Schemas = unknown,
 > extends AsyncDisposable {
   /** The consumer's name. */
   readonly name: string;
@@ -45,17 +47,19 @@ export interface Consumer<
    */
   runDue(options: RunDueOptions): Promise<DueReport>;
   /** Returns a route, to give it requests or messages from your own code. Throws `invalid-option` for an unknown name. */
-  route(name: Name): Route;
+  route<One extends Name>(name: One): Route<JsonOrUnknown<Schemas[One & keyof Schemas]>>;
   /** Returns its store, for `createAdmin` and `doctor`. With a function as `schema`, name the schema that you mean. */
   store(schema?: string): Promise<Store>;
   /**
    * Returns a second consumer with some options replaced, such as `{ url }` or `{ destinations }`. This one stays as it is. A route's own option is
    * replaced too, with a warning unless it is `retry`.
    */
-  with(changes: ConsumerChanges<Effects>): Consumer<Name, Effects>;
+  with(changes: ConsumerChanges<Effects>): Consumer<Name, Effects, Schemas>;
   /** Stops its service, and ends the pool that it has made. A later call opens it again. */
   close(): Promise<void>;
 }
+
+type JsonOrUnknown<Schema> = [Schema] extends [never] ? unknown : JsonOf<Schema>;
 
 interface Insides {
   readonly [opening]: () => Promise<OpenConsumer>;
@@ -94,6 +98,7 @@ export function defineConsumer<
   Events = object,
   const Targets = object,
   const FailureRoutes = object,
+  Kind = unknown,
 >(
   definition: GivenDefinition<
     Pool,
@@ -104,13 +109,16 @@ export function defineConsumer<
     Allowed<Destinations, Routes, Targets, FailureRoutes>
   > &
     Partial<Record<Given, unknown>> & {
-      readonly routes?: Record<Routes, unknown> & Stating<"validate", Payloads> & Sending<Events>;
+      readonly routes?: Record<Routes, unknown> &
+        Stating<"validate", Payloads> &
+        Sending<Events> &
+        NotAnswering<Kind>;
       readonly destinations?: Record<Destinations, unknown> &
         Stating<"validate", Bodies> &
         Stating<"route", Targets> &
         Stating<"failureRoute", FailureRoutes>;
     },
-): Consumer<Routes, EffectsOf<Complete<Bodies & Routed<Targets, Payloads>, Destinations>>> {
+): Consumer<Routes, EffectsOf<Complete<Bodies & Routed<Targets, Payloads>, Destinations>>, Payloads> {
   return createConsumer(definition as unknown as ConsumerDefinition, undefined);
 }
 

@@ -68,7 +68,10 @@ export const consumerRules: OptionRules<ConsumerDefinition> = {
   outbox: anOutbox,
   schema: anything,
   schemas: anything,
-  payloadKeys: anything,
+  payloadKeys: unshown(
+    "an object with two functions, current() and byId(id)",
+    (keys: ConsumerDefinition["payloadKeys"]) => isFunction(keys?.current) && isFunction(keys?.byId),
+  ),
   redact(pointers, field) {
     aListOfTexts(pointers, field);
     pointerTree(pointers as readonly string[], field);

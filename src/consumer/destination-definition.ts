@@ -5,9 +5,11 @@ import type { DeliveryContext, DeliveryOptions, Destination } from "../relay/des
 import type { Effect } from "../relay/effect.ts";
 import type { DeclaredResult } from "../relay/result.ts";
 import type { CancelAnswer, ReplaceAnswer } from "../store/effects/cancel.ts";
+import type { Sound } from "./mistake-types.ts";
 import type { Setup } from "./setup.ts";
 
-type JsonOf<Schema> = Schema extends StandardSchemaV1 ? StandardSchemaV1.InferInput<Schema> : unknown;
+/** The `json` that a schema takes. */
+export type JsonOf<Schema> = Schema extends StandardSchemaV1 ? StandardSchemaV1.InferInput<Schema> : unknown;
 
 /** Sends one effect. It returns `sent()` once the other side has confirmed it. Otherwise it throws, or returns `again(…)` or `refused(…)`. */
 export type Deliver<Schema = unknown> = (
@@ -95,7 +97,12 @@ export interface MadeDestination<Schema = unknown, Routes = string> extends With
 
 /** Where the effects of one name go. */
 export type DestinationDefinition<Schema = unknown, Routes = string> =
-  Deliver | OwnDestination<Schema, Routes> | MadeDestination<Schema, Routes> | RouteDestination<Routes>;
+  | Deliver
+  | OwnDestination<Schema, Routes>
+  | (MadeDestination<Schema, Routes> & Without<"Give this option inside via">)
+  | (RouteDestination<Routes> & Without<"A route destination does not have this option">);
+
+type Without<Advice> = { readonly [Name in keyof DeliveryOptions]?: Advice | undefined };
 
 /** Takes the place of a destination in `consumer.with`. `Json`: the type of the `json` of its effects. */
 export type Replacement<Json, Schema = StandardSchemaV1<Json, unknown>> =
@@ -103,7 +110,9 @@ export type Replacement<Json, Schema = StandardSchemaV1<Json, unknown>> =
 
 type Body<Schema> = Schema extends StandardSchemaV1
   ? { readonly json: JsonOf<Schema>; readonly payload?: undefined }
-  : Pick<EffectInput, "json" | "payload">;
+  : Schema extends { readonly validate: infer Own }
+    ? Body<Own>
+    : Pick<EffectInput, "json" | "payload">;
 
 /** The destination and the body of each effect that a consumer can request. */
 export type EffectsOf<Bodies> = {
@@ -116,12 +125,17 @@ export type EffectsOf<Bodies> = {
 /** The destination and the body of any effect. */
 export type Addressed = Pick<EffectInput, "destination" | "json" | "payload">;
 
+/** One of these effects, with its id and options. */
+export type Whole<Effects, Then, Time = unknown> = Omit<EffectInput, keyof Addressed> &
+  Effects &
+  Sound<Then, Time>;
+
 /** The outbox in a route's handler. It takes only the consumer's destinations. Effects have the message's tenant, unless they name one. */
 export interface RouteOutbox<Effects extends Addressed> {
   /** Requests an effect, and returns its id. Throws `invalid-effect`. */
-  send(effect: Omit<HandlerEffect, keyof Addressed> & Effects): string;
+  send<Then, Time>(effect: Omit<HandlerEffect, keyof Addressed> & Effects & Sound<Then, Time>): string;
   /** Cancels an effect that has not been sent, and says whether that came in time. Await it, like a query. */
   cancel(effect: EffectTarget & Pick<Effects, "destination">): Promise<CancelAnswer>;
   /** Gives the effect with this id another body and delay, unless it may have been sent. Await it, like a query. */
-  replace(effect: Omit<EffectInput, keyof Addressed> & Effects): Promise<ReplaceAnswer>;
+  replace<Then, Time>(effect: Whole<Effects, Then, Time>): Promise<ReplaceAnswer>;
 }

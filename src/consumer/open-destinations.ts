@@ -4,6 +4,8 @@ import type { EffectCheck } from "../inbox/handlers/handler-outbox.ts";
 import { injectionOf, needsProvider } from "../inbox/handlers/injection.ts";
 import { describeIssues } from "../message/schema.ts";
 import { clockOf } from "../outbox/clock.ts";
+import { refuseNearNames } from "../util/options/unknown-names.ts";
+import { destinationRules } from "../relay/destination-rules.ts";
 import { showValue } from "../util/show-value.ts";
 import type { RelayOptions } from "../relay/create-relay.ts";
 import type { Destination } from "../relay/destination.ts";
@@ -33,11 +35,14 @@ export async function openDestinations(definition: ConsumerDefinition, setup: Se
   return made;
 }
 
+const madeMembers = { ...destinationRules, deliver: 1, deliverBatch: 1, recipientOf: 1, open: 1, close: 1 };
+
 async function destinationOf(given: DestinationDefinition, setup: Setup): Promise<Destinations[string]> {
   const needed = [given, ...(Object.values(given) as unknown[])].map(injectionOf).find(Boolean);
   if (needed !== undefined) throw invalidOption(needsProvider(needed.name, "destination"));
   if (typeof given === "function") return given;
   const made = "via" in given ? await given.via(setup) : (given as Destination);
+  if ("via" in given) refuseNearNames("via: ", made ?? {}, madeMembers);
   const schema = (given as { readonly validate?: StandardSchemaV1 }).validate;
   if (schema === undefined) return made;
   return onlyFitting(schema, typeof made === "function" ? { deliver: made } : (made ?? {}));

@@ -1,3 +1,4 @@
+import type { StandardSchemaV1 } from "@standard-schema/spec";
 import type { ofRoute, ReceiverRoute } from "../webhooks/receiver-route.ts";
 import type { WebhookOptions } from "../webhooks/http-options.ts";
 import type { HttpReceiver } from "../webhooks/receiver.ts";
@@ -15,7 +16,7 @@ import type { DeadLetters } from "./dead-letters.ts";
 import type { Addressed, EffectsOf, RouteOutbox } from "./destination-definition.ts";
 import type { Setup } from "./setup.ts";
 
-/** What a route's handler gets besides its message. `Orm`: the type of your ORM. `Bodies`: the schema of each destination, by its name. */
+/** What a route's handler gets besides its message. `Orm`: the type of your ORM. `Bodies`: each destination or its schema, by name. */
 export type RouteContext<Orm = undefined, Bodies = object> = ContextOfRoute<DbOf<Orm>, EffectsOf<Bodies>>;
 
 /** The same by the effects themselves, so that a handler which knows only some of the destinations fits. */
@@ -26,9 +27,12 @@ export interface ContextOfRoute<Db, Effects extends Addressed> extends Omit<Hand
   readonly request?: Request;
 }
 
-/** Handles one message of a route: `RouteHandler<typeof Payment, typeof db, { email: typeof Mail }>`. Only a handler in another file needs it. */
-export type RouteHandler<Schema = unknown, Orm = undefined, Bodies = object> = (
-  message: Message<DataOf<Schema>>,
+/**
+ * Handles one message of a route: `RouteHandler<typeof Payment, typeof db, typeof destinations>`. Only a handler in another file needs it.
+ * `Data`: a schema, or the type of a sender's event, such as `Stripe.InvoicePaidEvent`.
+ */
+export type RouteHandler<Data = unknown, Orm = undefined, Bodies = object> = (
+  message: Message<Data extends StandardSchemaV1 | undefined ? DataOf<Data> : Data>,
   context: RouteContext<Orm, Bodies>,
 ) => unknown;
 

@@ -1,6 +1,7 @@
 import { invalidOption } from "../errors.ts";
 import { identityDigest } from "../message/identity.ts";
 import type { Identity } from "../message/message.ts";
+import { refuseNearNames } from "../util/options/unknown-names.ts";
 import { showValue } from "../util/show-value.ts";
 import { derivedEffectId, effectDigest } from "../outbox/effect-id.ts";
 import { effectEnds } from "../store/effects/effect-results.ts";
@@ -46,7 +47,10 @@ export async function effectResults(
 ): Promise<readonly EffectResult[]> {
   const named = effects.map((effect, index) => {
     const { destination, tenant = "", producer, id } = effect;
-    for (const [field, value] of Object.entries({ destination, tenant, producer, id })) {
+    const name = { destination, tenant, producer, id };
+    // With a misspelt tenant, it would be another effect.
+    refuseNearNames(`effects[${index}].`, effect, name);
+    for (const [field, value] of Object.entries(name)) {
       if (typeof value === "string") continue;
       throw invalidOption(`effects[${index}].${field} must be a text, not ${showValue(value)}.`);
     }

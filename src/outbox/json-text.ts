@@ -1,5 +1,6 @@
 import { isDate } from "node:util/types";
 import { asParsed } from "../message/large-integers.ts";
+import { isPending } from "../util/is-thenable.ts";
 import { showValue } from "../util/show-value.ts";
 
 /** Thrown for a value that JSON cannot hold. The message says where it is, but not what it contains. */
@@ -48,6 +49,7 @@ function isPlain(value: object): boolean {
 }
 
 function kindOf(value: unknown): string {
+  if (isPending(value)) return "a promise without await";
   if (isDate(value)) return "an invalid date";
   return typeof value === "object"
     ? "an object of a class (a Map, a Set, …) without toJSON"

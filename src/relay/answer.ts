@@ -40,6 +40,9 @@ export interface Refused {
   readonly status?: number | undefined;
 }
 
+/** An answer of this kind, for a type that infers the kind. */
+export type AnswerOfKind<Kind> = { readonly [mark]: Kind };
+
 /** What a destination answers for one effect. */
 export type Answer = Sent | Again | Refused;
 

@@ -1,10 +1,11 @@
 import { InboxError } from "../errors.ts";
 import { callPlace } from "../util/call-place.ts";
 
-/** Any object but an array. */
-type NotAnArray = object & { readonly [Symbol.unscopables]?: never };
+/** Any object but an array or a promise. */
+type Single = object & { readonly [Symbol.unscopables]?: never } & NotAPromise;
+type NotAPromise = { readonly then?: never } | { readonly [Symbol.toStringTag]?: never };
 
-type NotUndefined = null | string | number | boolean | bigint | symbol | NotAnArray | readonly NotUndefined[];
+type AwaitedValue = null | string | number | boolean | bigint | symbol | Single | readonly AwaitedValue[];
 
 /** What a value of this type must also be, to become a parameter. `unknown`, `any` and arrays of them are only checked at run time. */
 export type SqlValue<Value> = Value &
@@ -12,7 +13,7 @@ export type SqlValue<Value> = Value &
     ? unknown
     : [unknown[][]] extends [Value]
       ? NonNullable<unknown> | null
-      : NotUndefined);
+      : AwaitedValue);
 
 /** PostgreSQL's arrays have up to six dimensions, and a JavaScript array may contain itself. */
 const holdsUndefined = (value: unknown, depth = 0): boolean =>

@@ -58,7 +58,7 @@ test("a consumer's outbox has its keys, producer, checks and history, and needs 
     await assert.rejects(outbox.replace(tx, { ...mail("a"), json: { to: 1 } }), invalid);
     await assert.rejects(outbox.send(tx, { ...mail("c"), delayMs: 2, lifetimeMs: 1 }), invalid);
     await assert.rejects(outbox.send(tx, mail("a", "bob")), { code: "effect-conflict" });
-    await assert.rejects(outbox.send(pool, mail("c")), { code: "not-a-transaction" });
+    await assert.rejects(outbox.send(pool as unknown, mail("c")), { code: "not-a-transaction" });
     assert.equal(await outbox.replace(tx, mail("a", "bob")), "replaced");
     assert.equal(await outbox.cancel(tx, mail("b")), "cancelled");
   });

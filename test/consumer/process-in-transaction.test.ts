@@ -94,7 +94,7 @@ test("it rejects if the work fails, puts its message off or drops a statement, a
 
 test("it refuses a pool for a transaction, and work that is not a function", async (t) => {
   const { route, join, pool } = await orders(t);
-  await assert.rejects(route.processInTransaction(pool, message("a"), mustNotRun), {
+  await assert.rejects(route.processInTransaction(pool as unknown, message("a"), mustNotRun), {
     code: "not-a-transaction",
   });
   await assert.rejects(join(message("a"), { handleBatch: mustNotRun } as never), {

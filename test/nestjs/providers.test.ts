@@ -154,7 +154,7 @@ test("a message waits while the provider of a wrapped handler is missing", async
     [consumer, /withProviders/],
     [own(), /must be a provider of a module/],
   ] as const) {
-    const { settle, error } = await one.route("one").process(message("1")).catch(resultOf);
+    const { settle, error } = await (one as Consumer).route("one").process(message("1")).catch(resultOf);
     assert.equal(settle, "retry");
     assert.match(String(error), text);
   }

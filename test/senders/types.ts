@@ -6,6 +6,7 @@ import { github, meta, stripe } from "transactional-inbox/senders";
 import { z } from "zod";
 
 type Event =
+  | { readonly type: "invoice.voided" }
   | { readonly type: "invoice.paid"; readonly data: { readonly object: { readonly amount_paid: number } } }
   | {
       readonly type: "charge.refunded";
@@ -38,7 +39,10 @@ defineConsumer({
             await db.execute("select 1");
           },
           "charge.refunded": untyped,
-          own: { validate: z.object({ cents: z.int() }), handler: ({ data }) => is<number>(data.cents) },
+          "invoice.voided": {
+            validate: z.object({ cents: z.int() }),
+            handler: ({ data }) => is<number>(data.cents),
+          },
         },
         { others: "ignore" },
       ),

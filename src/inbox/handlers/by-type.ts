@@ -40,6 +40,22 @@ type OfType<Data, Type> = [Extract<Data, { readonly type: Type } | { readonly ev
   ? Data
   : Extract<Data, { readonly type: Type } | { readonly event_type: Type }>;
 
+type Texts<Data, Field> = Data extends object ? Extract<Data[keyof Data & Field], string> : never;
+
+/** The types that events state. Slack has its type inside `event`, and SendGrid as `event`. */
+type TypesIn<Data> =
+  | Texts<Data, "type" | "event_type" | "eventCode" | "event">
+  | (Data extends { readonly event: infer Inner } ? Texts<Inner, "type"> : never);
+
+/** A payload's `type` may mean something else, such as "card". It counts only if `byType` lists a value of it, or if one has a dot. */
+type Misspelt<Listed, Known> = [Extract<Known, Listed | `${string}.${string}`>] extends [never]
+  ? never
+  : Exclude<string extends Listed ? never : Listed & string, Known>;
+
+/** A name that is cast or computed makes an index signature, which the handlers of all other types must fit too. `as never` makes one for numbers. */
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- each of them has its own data
+type AnyTypeHandler<Context> = Handle<any, Context> | { validate?: unknown; handler: Handle<any, Context> };
+
 export interface ByTypeOptions<Context = HandlerContext> {
   /**
    * What happens to messages of other types. `ignore`: their outcome is `applied`, but their ids stay free for a handler that takes them. `quarantine`: they stay there until someone
@@ -83,6 +99,9 @@ function functionsIn(entries: readonly [string, unknown][], others: unknown): Fu
  * quarantine. Throws `invalid-option` for wrong arguments.
  *
  * @remarks
+ * If the route's events have a type, as with `stripe<Stripe.Event>(…)`, the compiler refuses a name that none of them has. For an event
+ * that is newer than those types, write `["invoice.new" as never]`, or add it: `stripe<Stripe.Event | NewEvent>(…)`.
+ *
  * If an ignored type differs from a handled type only by case, quotes or Kafka Connect's `{"schema":…,"payload":…}`, each
  * process warns once for each route and spelling, up to five spellings of a type. Other ignored types are not logged.
  *
@@ -98,10 +117,14 @@ function functionsIn(entries: readonly [string, unknown][], others: unknown): Fu
  * never stored to wait. If it would have been stored, as by `accept`, it is acknowledged at once, and `around` does not
  * run for it.
  */
-export function byType<Schemas, Context = HandlerContext, Data = unknown>(
+export function byType<Schemas, Context = HandlerContext, Data = unknown, Listed extends PropertyKey = never>(
   handlers: {
-    readonly [Type in keyof Schemas]: TypeHandler<Schemas[Type], Context, NoInfer<OfType<Data, Type>>>;
-  },
+    readonly [Type in keyof Schemas]: Type extends number | (string extends Type ? string : never)
+      ? AnyTypeHandler<Context>
+      : TypeHandler<Schemas[Type], Context, NoInfer<OfType<Data, Type>>>;
+  } & Record<Listed, unknown> &
+    NoInfer<Record<Misspelt<Listed, TypesIn<Data>>, "The route's events do not have this type">> &
+    Record<number, AnyTypeHandler<Context>>,
   options: ByTypeOptions<Context>,
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- it must also fit where a handler returns a Response
 ): (message: Message<Data>, context: Context) => any {

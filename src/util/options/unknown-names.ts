@@ -24,6 +24,22 @@ export function refuseUnknownNames(path: string, options: unknown, known: object
       );
 }
 
+/** For an object literal that may have members of its own: throws `invalid-option` if a name is nearly that of an option which it lacks. */
+export function refuseNearNames(path: string, given: object, known: object): void {
+  if (Object.getPrototypeOf(given) !== Object.prototype) return;
+  for (const [name, value] of Object.entries(given)) {
+    const meant = Object.hasOwn(known, name) ? undefined : nearName(name, known);
+    if (meant !== undefined && Reflect.get(given, meant) === undefined)
+      refuseUnknownNames(path, { [name]: value }, known);
+  }
+}
+
+/** Returns the name of `known` that this one is, or nearly is. After the first letter, one in three may differ. */
+export function nearName(name: string, known: object): string | undefined {
+  const { nearest, edits } = nearestName(name, known);
+  return nearest[0] === name[0] && edits <= nearest.length / 3 ? nearest : undefined;
+}
+
 function advice(name: string, known: object): string {
   const place = Object.hasOwn(known, "tenantFrom") ? tenantPlaces.get(name) : undefined;
   if (place !== undefined) return `Did you mean tenantFrom: { ${place} }? ${changesIds}`;
