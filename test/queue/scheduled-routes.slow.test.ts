@@ -97,7 +97,6 @@ async function besideBacklog(t: TestContext) {
   async function addRefund(): Promise<void> {
     await until(() => applied.orders > 0);
     await all.route("refunds").accept(ofTenant("b", "refund"));
-    await pool.query("update waiting set stored_at = now() - interval '1 minute' where source = 'refunds'");
   }
   return {
     applied,

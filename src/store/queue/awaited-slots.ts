@@ -1,16 +1,24 @@
 import { textArray } from "../array.ts";
 import { onlyValue, queryByIndex, type StoreCore } from "../connection.ts";
 
-/** By `slot_pkey`, and by `worker_pkey` for each slot that a take has asked for. */
+const ofSource = `from inbox.waiting w
+                  where w.queue = $1::text and w.source = n.name and w.slot = s.slot and w.state in ('ready', 'scheduled')
+                    and not starts_with(w.queue, '>')`;
+
+/** By `slot_pkey`, and `worker_pkey` for each leased slot. Two probes of `waiting_source` for each source and slot of such a service. */
 const awaitsSql = `
 select exists (
-  select from inbox.slot s
-   where s.queue = $1::text and s.wanted_for && $2::text::text[]
-     and case when s.leased_until is null then s.wanted_until > statement_timestamp()
-              else s.leased_until > statement_timestamp()
-                   and (select w.report -> 'isBrief' = 'false' and not w.report -> 'takes' ?| $2::text::text[] from inbox.worker w
-                         where w.id = s.worker_id and w.queue = s.queue and w.source = '') end) as awaits`;
+  select from (select s.slot from inbox.slot s
+                where s.queue = $1::text
+                  and case when s.leased_until is null then s.wanted_until > statement_timestamp() and s.wanted_for && $2::text::text[]
+                           else s.leased_until > statement_timestamp()
+                                and (select w.report -> 'isBrief' = 'false' and not w.report -> 'takes' ?| $2::text::text[]
+                                       from inbox.worker w where w.id = s.worker_id and w.queue = s.queue and w.source = '') end
+               offset 0) s
+   cross join unnest($2::text::text[]) as n (name)
+   where (select true ${ofSource} and w.due_at is null limit 1)
+      or (select true ${ofSource} and w.due_at <= statement_timestamp() limit 1)) as awaits`;
 
-/** Whether these sources have asked for a slot that a service of other routes leases, or has just left to them. */
+/** Whether a message of these sources is due in a slot that a service of other routes leases, or has just left to them. */
 export const awaitsSlot = (store: StoreCore, queue: string, sources: readonly string[]): Promise<boolean> =>
   onlyValue(queryByIndex(store, awaitsSql, [queue, textArray(sources)]));
