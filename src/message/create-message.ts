@@ -8,6 +8,7 @@ import { mayHoldLargeInteger, parseKeepingDigits } from "./large-integers.ts";
 import type { Identity, Message, MessageInput, Received, RejectedMessage } from "./message.ts";
 import type { Origin } from "./origin.ts";
 import { rejectMessage } from "./reject-message.ts";
+import { jsonExcess } from "../util/json-limits.ts";
 import { showValue } from "../util/show-value.ts";
 import { decodeUtf8, withoutByteOrderMark } from "./utf8.ts";
 
@@ -247,9 +248,12 @@ class CheckedMessage<Data> implements Message<Data> {
     const body = this.#body;
     if (body.hasJson) return body.json;
     const text = this.text();
+    const json = text === null ? "null" : (this.#formPayload(text) ?? withoutByteOrderMark(text));
+    const excess = jsonExcess(json);
+    if (excess !== undefined)
+      throw new InboxError("malformed", `The payload of ${this.#name()} cannot be parsed: ${excess}.`);
     try {
-      body.json =
-        text === null ? null : parseKeepingDigits(this.#formPayload(text) ?? withoutByteOrderMark(text));
+      body.json = parseKeepingDigits(json);
     } catch (error) {
       // The parser's error is not the cause, because it quotes the payload. Some of its texts end with a position.
       const [, at] =

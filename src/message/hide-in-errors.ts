@@ -3,6 +3,7 @@ import { isSecretHeader } from "./credential-headers.ts";
 import type { Hidden } from "./hidden.ts";
 import { pointerTree, type PointerTree } from "./json-pointer.ts";
 import { parseEffectJson } from "./large-integers.ts";
+import { maxMaskedValues } from "./limits.ts";
 import type { Message } from "./message.ts";
 
 /** A message, an effect or a request. */
@@ -29,18 +30,24 @@ export function errorHider(
 
 const longestFirst = (a: string, b: string): number => b.length - a.length;
 
+/** Takes the place of the secrets of a payload that has too many to look for. */
+const wholeText = "";
+
 function secretsOf(body: Quotable, { redact = [], redactHeaders }: Hidden): readonly string[] {
   const names = Object.keys(body.headers).filter((name) => isSecretHeader(name, redactHeaders));
-  let values = names.map((name) => String(body.headers[name]).replace(/^(?:Bearer|Basic|Token) /i, ""));
+  const values = new Set(
+    names.map((name) => String(body.headers[name]).replace(/^(?:Bearer|Basic|Token) /i, "")),
+  );
   try {
     const tree = redact.length > 0 && pointerTree(redact, "redact");
     // Parsed again, because a handler may have changed the result of `json`. But only that reads forms.
     const text = tree && new TextDecoder().decode((body.bytes ?? body.payload) as Uint8Array);
-    if (text) values = values.concat(valuesAt(parseEffectJson(text) ?? body.json?.(), tree));
+    for (const value of text ? valuesAt(parseEffectJson(text) ?? body.json?.(), tree || undefined) : [])
+      if (values.add(value).size > maxMaskedValues) return [wholeText];
   } catch {
     // A payload that is not JSON has no fields.
   }
-  return values.filter((value) => value.trim() !== "").flatMap(spellingsOf);
+  return [...values].filter((value) => value.trim() !== "").flatMap(spellingsOf);
 }
 
 const spellingsOf = (text: string): readonly string[] => [
@@ -48,15 +55,17 @@ const spellingsOf = (text: string): readonly string[] => [
   ...[JSON.stringify(text).slice(1, -1), encodeURIComponent(text.toWellFormed())],
 ];
 
-function valuesAt(value: unknown, tree: PointerTree | undefined): string[] {
-  if (tree === undefined || typeof value === "boolean") return [];
-  if (typeof value !== "object") return tree.leftOut ? [`${value as string | number}`] : [];
+function* valuesAt(value: unknown, tree: PointerTree | undefined): Generator<string> {
+  if (tree === undefined || typeof value === "boolean" || value === null) return;
+  if (typeof value !== "object") return yield* tree.leftOut ? [`${value as string | number}`] : [];
   const inner = (name: string) => (tree.leftOut ? [tree] : [tree.children.get(name), tree.children.get("*")]);
-  return Object.entries(value ?? {}).flatMap(([key, part]) => inner(key).flatMap((to) => valuesAt(part, to)));
+  for (const [key, part] of Array.isArray(value) ? value.entries() : Object.entries(value))
+    for (const to of inner(String(key))) yield* valuesAt(part, to);
 }
 
 /** A short value may be a part of any word or number. So "123" must be a whole word, and "DE" must stand in quotes or parentheses. */
 function mask(text: string, secret: string): string {
+  if (secret === wholeText) return "***";
   if (secret.length >= 8 || !text.includes(secret)) return text.replaceAll(secret, "***");
   const [before, after] = secret.length < 3 ? [`(?<=["'(])`, `(?=\\\\?["')])`] : ["(?<!\\w)", "(?!\\w)"];
   return text.replace(new RegExp(before + RegExp.escape(secret) + after, "g"), "***");

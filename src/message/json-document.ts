@@ -1,3 +1,4 @@
+import { jsonExcess } from "../util/json-limits.ts";
 import { parseJson } from "../util/parse-json.ts";
 import { jsonParts } from "./json-parts.ts";
 import { decodeUtf8, withoutByteOrderMark } from "./utf8.ts";
@@ -31,7 +32,7 @@ export function readJson(body: Uint8Array | string | null): JsonDocument | strin
   const members = jsonParts(text, 0);
   if (typeof members === "string") return members;
   const value = parseJson(text);
-  if (value === undefined) return "it is not JSON";
+  if (value === undefined) return jsonExcess(text) ?? "it is not JSON";
   const find = (keys: readonly string[]): string | undefined | typeof twice => {
     let found = text;
     for (const key of keys) {

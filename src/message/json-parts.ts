@@ -1,3 +1,4 @@
+import { jsonExcess, maxJsonMembers } from "../util/json-limits.ts";
 import { parseJson } from "../util/parse-json.ts";
 import { maxJsonDepth } from "./limits.ts";
 
@@ -11,8 +12,8 @@ export interface JsonPart {
 
 /**
  * Finds the members of a JSON object by key, or the first `mostItems` items of an array by index, so that they can be taken
- * out exactly as they are written. Returns a reason for other values, for a key that occurs twice, and for nesting over
- * `maxJsonDepth`. Never throws. Linear.
+ * out exactly as they are written. Returns a reason for other values, for a key that occurs twice, for nesting over
+ * `maxJsonDepth`, and for more parts than `maxJsonMembers`. Never throws. Linear.
  */
 export function jsonParts(text: string, mostItems = Infinity): ReadonlyMap<string, JsonPart> | string {
   const parts = new Map<string, JsonPart>();
@@ -37,6 +38,7 @@ export function jsonParts(text: string, mostItems = Infinity): ReadonlyMap<strin
     if (end === undefined) return `it nests over ${maxJsonDepth} levels`;
     if (end === at) return "a value is missing";
     if (!isArray || parts.size < mostItems) parts.set(key ?? String(parts.size), { start: at, end });
+    if (parts.size > maxJsonMembers) return jsonExcess(text) ?? `it has over ${maxJsonMembers} parts`;
     at = skipSpace(text, end);
     if (text.charCodeAt(at) === 0x2c) at = skipSpace(text, at + 1);
   }

@@ -1,8 +1,11 @@
+import { jsonExcess } from "../util/json-limits.ts";
 import { withoutByteOrderMark } from "./utf8.ts";
 
-/** Says where a text stops being JSON, without quoting it. Returns `undefined` for valid JSON. */
+/** Says where a text stops being JSON, or which limit it is over, without quoting it. Returns `undefined` for valid JSON. */
 export function jsonSyntaxError(written: string): string | undefined {
   const text = withoutByteOrderMark(written);
+  const excess = jsonExcess(text);
+  if (excess !== undefined) return excess;
   const fault = faultIn(text);
   if (fault === undefined) return undefined;
   if (fault === "end")

@@ -1,4 +1,5 @@
 // `JSON.parse` rounds an integer beyond 2^53, so a handler gets such an integer as a string of its digits.
+import { jsonExcess } from "../util/json-limits.ts";
 
 /**
  * Returns where the next 16 digits in a row begin, or -1. It reads about every 16th character. A regular expression would take as long as
@@ -62,8 +63,9 @@ export function parseKeepingDigits(text: string): unknown {
   });
 }
 
-/** Parses an effect's body, or returns `undefined` if it is not JSON. A number that the program wrote stays a number, because it prints the same. */
+/** Parses an effect's body, or returns `undefined` if it is not JSON or is over a limit. A number that the program wrote stays a number, because it prints the same. */
 export function parseEffectJson(text: string): unknown {
+  if (jsonExcess(text) !== undefined) return undefined;
   try {
     if (!mayHoldLargeInteger(text)) return JSON.parse(text);
     return json.parse(text, (_key, value, { source }) =>
@@ -88,7 +90,7 @@ export function roundedForms(
 ): readonly string[] {
   if ((recent.size === 0 && which !== "all") || payload === null) return [];
   const text = typeof payload === "string" ? payload : Buffer.from(payload).toString();
-  if (indexOfLongDigits(text) < 0) return [];
+  if (indexOfLongDigits(text) < 0 || jsonExcess(text) !== undefined) return [];
   let isFound = false;
   const rounded = (write: (rounded: number) => unknown): string =>
     JSON.stringify(

@@ -24,3 +24,18 @@ export const maxJsonDepth = 500;
 
 /** The longest line of a file that is read as a message, unless an option says otherwise. */
 export const usualMaxLineBytes: number = 16 * 1024 * 1024;
+
+/** The longest text to search for, in characters with their accents apart. The pattern of a much longer one is too large for V8. */
+export const maxSearchCharacters = 2_000;
+
+/** The most escapes that a search decodes in one payload. V8 holds all matches of a replacement in memory. */
+export const maxSearchedEscapes = 500_000;
+
+/** The most hidden values of one payload that are looked for in an error. With more, all of its text is masked. */
+export const maxMaskedValues = 100_000;
+
+/** The largest body of a new effect. A handler may add the size of its own messages, so that it can pass them on. */
+export const maxEffectBytes: number = 32 * 1024 * 1024;
+
+/** The longest key of a new effect, and the most bytes of all its headers. A relay holds up to 1,000 effects for a destination. */
+export const maxEffectFieldBytes: number = 64 * 1024;

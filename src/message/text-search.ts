@@ -1,6 +1,7 @@
 import { invalidOption } from "../errors.ts";
 import { runReader } from "./encoded-runs.ts";
 import { fromQuotedPrintable, unescapes, unknownCharacter } from "./escapes.ts";
+import { maxSearchCharacters, maxSearchedEscapes } from "./limits.ts";
 import { decodeUtf8 } from "./utf8.ts";
 import { wholeTest } from "./whole-text.ts";
 
@@ -23,6 +24,13 @@ const deepestEncoding = 12;
 /** A search decodes at most so many times the size of a value. */
 const mostWork = 32;
 
+const hasTooManyEscapes = (value: string): boolean =>
+  value.length > maxSearchedEscapes &&
+  !value
+    .matchAll(/[\\%&=]/g)
+    .drop(maxSearchedEscapes)
+    .next().done;
+
 /** Among decoded bytes, a shorter text is noise. */
 const stretches = /[\t\n\r -\ufffc]{10,}/g;
 
@@ -38,7 +46,10 @@ const utf8Bytes = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][
 /** The ways to read bytes that are not UTF-8 as a whole: UTF-8 among Latin-1, and UTF-16 in both byte orders. */
 function readings(bytes: Uint8Array): readonly string[] {
   const buffer = Buffer.from(bytes);
-  const mixed = buffer.toString("latin1").replace(utf8Bytes, (one) => Buffer.from(one, "latin1").toString());
+  const decoded = (piece: string): string =>
+    piece.replace(utf8Bytes, (one) => Buffer.from(one, "latin1").toString());
+  // In pieces, so that few matches are in memory at once. A piece does not end inside a character.
+  const mixed = buffer.toString("latin1").replace(/[^]{1,60000}[\x80-\xbf]{0,3}/g, decoded);
   const texts = [mixed, buffer.toString("utf16le")];
   return buffer.length % 2 === 0 ? [...texts, buffer.swap16().toString("utf16le")] : texts;
 }
@@ -50,12 +61,18 @@ function readings(bytes: Uint8Array): readonly string[] {
 function patternOf(forms: readonly string[], other: (character: string) => string = () => ""): RegExp {
   const partOf = (part: string, at: number): string => {
     if (part.startsWith(" ")) return `[\\s+]{1,${part.length + 16}}`;
+    // A pattern for each sign of a run such as `+++` would match in exponentially many ways.
+    if (part.length > 1 && part[0] === part[1])
+      return `${partOf(part[0]!, at)}(?:${part[0] === "?" ? "\\\\" : "[?\\\\]"}?${partOf(part[0]!, 0)}){${part.length - 1},${2 * part.length - 2}}`;
     const own = part === "+" ? "[+\\v]" : literalPattern(part);
     const literal = other(part) === "" ? own : `(?:${own}|${other(part)})`;
     if (at > 0 && "_.-".includes(part)) return `\\\\?${literal}`;
     return at > 0 && `'"+:?`.includes(part) ? `[?\\\\${part}]?${literal}` : literal;
   };
-  return new RegExp([...new Set(forms)].map((form) => form.replace(/ +|[^]/gu, partOf)).join("|"), "iu");
+  return new RegExp(
+    [...new Set(forms)].map((form) => form.replace(/ +|'+|"+|\++|:+|\?+|[^]/gu, partOf)).join("|"),
+    "iu",
+  );
 }
 
 /** What a character looks like if its name is unknown, or if its byte of another character set was read as Latin-1. */
@@ -68,7 +85,7 @@ const misread = (character: string): string =>
 
 /**
  * Returns a function that looks for a text in a body, in upper or lower case. It also looks behind the escapes of JSON, URLs, XML, HTML and
- * mails, and into Base64 and hex digits. Its time is linear in the body's size. Throws `invalid-option` for a blank text, which every body would match.
+ * mails, and into Base64 and hex digits. Its time is linear in the body's size. Throws `invalid-option` for a blank text, which every body would match, and for one that is too long.
  *
  * It also decodes forms, EDIFACT escapes, lists of bytes and quoted-printable, through up to 12 nested encodings. A body
  * with more of them, or with a part such as gzip or a PDF in Base64, is `not-text`. With `onPart`, only a match that passes `wholeTest` counts, and each
@@ -77,6 +94,10 @@ const misread = (character: string): string =>
 export function textSearch(text: string, onPart?: () => void): (body: SearchedBody) => SearchResult {
   if (typeof text !== "string" || text.trim() === "")
     throw invalidOption("The text to search for is empty. Give a text, such as an e-mail address.");
+  if (text.normalize("NFD").length > maxSearchCharacters)
+    throw invalidOption(
+      `The text to search for is over ${maxSearchCharacters} characters. Give a part of it.`,
+    );
   const asBytes = (encoding: BufferEncoding): string => Buffer.from(text, encoding).toString("latin1");
   // A phone types another apostrophe than a keyboard.
   const typed = [text, text.replaceAll("'", "’"), text.replaceAll("’", "'")];
@@ -94,8 +115,9 @@ export function textSearch(text: string, onPart?: () => void): (body: SearchedBo
 
   function mayDecode(value: string, depth: number): boolean {
     workLeft -= value.length;
-    isUnread ||= depth > deepestEncoding || workLeft < 0;
-    return depth <= deepestEncoding && workLeft >= 0;
+    const may = depth <= deepestEncoding && workLeft >= 0 && !hasTooManyEscapes(value);
+    isUnread ||= !may;
+    return may;
   }
 
   /** Undoes one escape after the other, and not each order of them, so that the work does not multiply. */

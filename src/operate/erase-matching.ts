@@ -308,7 +308,7 @@ export async function eraseMatching(
 /** A reason such as "jane@example.com has asked" would keep what is being erased. */
 const without = ({ text, key }: EraseSearch, said: string): string =>
   [text, key].reduce<string>((rest, word) => {
-    const literal = word && literalPattern(word);
+    const literal = word && word.length <= rest.length && literalPattern(word);
     return literal
       ? rest.replace(new RegExp(`(?<![\\p{L}\\d])${literal}(?![\\p{L}\\d])`, "giu"), "(erased)")
       : rest;

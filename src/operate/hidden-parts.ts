@@ -3,6 +3,7 @@ import { readJson } from "../message/json-document.ts";
 import { jsonParts, unquote } from "../message/json-parts.ts";
 import type { PointerTree } from "../message/json-pointer.ts";
 import { jsonSyntaxError } from "../message/json-syntax.ts";
+import { maxJsonMembers } from "../util/json-limits.ts";
 import { showValue } from "../util/show-value.ts";
 
 /** A value in a JSON text, as it is written. */
@@ -19,16 +20,18 @@ const isHidden = ({ trees }: Part): boolean => trees.some(({ leftOut }) => leftO
 function mapParts({ pointer, text, trees }: Part, change: (part: Part) => string): string | undefined {
   const parts = jsonParts(text);
   if (typeof parts === "string") return undefined;
-  let [changed, at] = ["", 0];
+  const changed: string[] = [];
+  let at = 0;
   for (const [token, { start, end }] of parts) {
     const inner = trees
       .flatMap((tree) => (tree.leftOut ? tree : [tree.children.get(token), tree.children.get("*")]))
       .filter((tree) => tree !== undefined);
     const below = `${pointer}/${token.replaceAll("~", "~0").replaceAll("/", "~1")}`;
-    changed += text.slice(at, start) + change({ pointer: below, text: text.slice(start, end), trees: inner });
+    const part = { pointer: below, text: text.slice(start, end), trees: inner };
+    changed.push(text.slice(at, start), change(part));
     at = end;
   }
-  return changed + text.slice(at);
+  return changed.join("") + text.slice(at);
 }
 
 /** A JSON document with the string `mark` in place of each hidden part. `undefined` if these parts cannot be found for certain. */
@@ -85,7 +88,8 @@ export function putBack(root: PointerTree, edited: string, original: string, ver
   const before = new Map<string, string>();
   const [shown, hidden, namesWithStars] = [new Set<string>(), new Set<string>(), new Set<string>()];
   mapValues({ pointer: "", text: original, trees: [root] }, (value, part) => {
-    before.set(part.pointer, value);
+    if (before.set(part.pointer, value).size > maxJsonMembers)
+      throw refusal(`The payload has over ${maxJsonMembers} values, so placeholders cannot be checked.`);
     (isHidden(part) ? hidden : shown).add(value);
     if (value === "***" && !isHidden(part)) namesWithStars.add(nameOf(part));
     return "";

@@ -1,9 +1,13 @@
-/** Writes valid JSON with one value on each line. Everything else stays as it was written: the order of keys, and all digits. */
+/**
+ * Writes valid JSON with one value on each line. Everything else stays as it was written: the order of keys, and all digits.
+ * Returns the text as it is if its nesting would make it many times longer.
+ */
 export function indentJson(text: string): string {
   let depth = 0;
   let quoted = false;
-  const line = (): string => `\n${"  ".repeat(depth)}`;
-  return text.replaceAll(/\\.|\{\s*\}|\[\s*\]|["{}[\],:]|\s+/g, (token) => {
+  let room = 100_000 + 4 * text.length;
+  const line = (): string => ((room -= 2 * depth) < 0 ? "" : `\n${"  ".repeat(depth)}`);
+  const indented = text.replaceAll(/\\.|\{\s*\}|\[\s*\]|["{}[\],:]|\s+/g, (token) => {
     if (token === '"') quoted = !quoted;
     if (quoted || token === '"') return token;
     if (/\s/.test(token[0]!)) return "";
@@ -17,4 +21,5 @@ export function indentJson(text: string): string {
     depth--;
     return line() + token;
   });
+  return room < 0 ? text : indented;
 }

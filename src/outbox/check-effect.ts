@@ -3,7 +3,8 @@ import { InboxError } from "../errors.ts";
 import { checkContent, checkIdentity, storableKey } from "../message/check-message.ts";
 import { isName } from "../message/check-name.ts";
 import { computeFingerprint } from "../message/fingerprint.ts";
-import { maxConsumerBytes } from "../message/limits.ts";
+import { maxConsumerBytes, maxEffectBytes, maxEffectFieldBytes } from "../message/limits.ts";
+import { isLongerThan } from "../message/text-rules.ts";
 import { showValue } from "../util/show-value.ts";
 import { refuseUnknownNames } from "../util/options/unknown-names.ts";
 import type { EffectAddress } from "../store/effects/cancel.ts";
@@ -43,6 +44,8 @@ const targetFields = { ...fields, producer: true } as const;
 export interface EffectContext {
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly clock?: Clock | undefined;
+  /** The size of what the inbox has accepted and the effect may pass on. It is added to each limit of size. */
+  readonly acceptedBytes?: (() => number) | undefined;
 }
 
 /** Checks an effect and returns it in its stored form. Throws `invalid-effect`. */
@@ -60,7 +63,7 @@ export function readEffect(
   producer: string,
   id: unknown,
   input: Omit<EffectInput, "id">,
-  { headers: added, clock }: EffectContext = {},
+  { headers: added, clock, acceptedBytes }: EffectContext = {},
 ): AskedEffect {
   if (typeof input !== "object" || input === null) {
     throw invalid(undefined, `An effect must be an object, not ${showValue(input)}.`);
@@ -72,6 +75,9 @@ export function readEffect(
   const candidate = { tenant, producer, id, payload, key, type, time: input.time, headers };
   const fault = nearMissIn(input, fields) ?? (checkIdentity(candidate) ?? checkContent(candidate))?.text;
   if (fault !== undefined) throw invalid(id, fault.replace("The message has", "It has"));
+  const sized = { payload, key, headers };
+  const excess = excessOf(sized, 0) && excessOf(sized, acceptedBytes?.() ?? 0);
+  if (excess !== undefined) throw invalid(id, excess);
   const delayMs = delayOf(id, input, clock);
   // Without a time, the database dates it. That would miss the kit's time, and be a moment off `notBefore`, which at midnight is another day.
   const byKit = clock?.aheadMs ? new Date(Date.now() + clock.aheadMs + (delayMs ?? 0)) : undefined;
@@ -151,6 +157,20 @@ function bodyOf(
   }
   const typed = Object.keys(headers ?? {}).some((name) => name.toLowerCase() === "content-type");
   return { payload: text, headers: typed ? headers : { ...headers, "content-type": "application/json" } };
+}
+
+/** Says which part of an effect is too large, if each may have `extra` bytes more than its limit. */
+function excessOf(
+  { payload, key, headers }: Pick<AskedEffect, "payload" | "key" | "headers">,
+  extra: number,
+): string | undefined {
+  const [most, mostOfField] = [maxEffectBytes + extra, maxEffectFieldBytes + extra];
+  if (typeof payload === "string" ? isLongerThan(payload, most) : (payload?.byteLength ?? 0) > most)
+    return `Its body is over ${most} bytes. Store the data elsewhere, and send its address.`;
+  if (isLongerThan(key ?? "", mostOfField)) return `Its key is over ${mostOfField} bytes.`;
+  let all = "";
+  for (const name in headers) all += name + headers[name]!;
+  return isLongerThan(all, mostOfField) ? `Its headers are over ${mostOfField} bytes together.` : undefined;
 }
 
 function checkDestination(id: unknown, destination: unknown): void {

@@ -7,7 +7,7 @@ export interface EffectInput {
   readonly id: string;
   /** The name of a destination of your consumer, 1 to 128 bytes. */
   readonly destination: string;
-  /** The body: bytes, a string (sent as UTF-8), or `null` for none. Give either this or `json`. */
+  /** The body: bytes, a string (sent as UTF-8), or `null` for none. Give either this or `json`. Either may have up to 32 MiB. */
   readonly payload?: Uint8Array | string | null | undefined;
   /**
    * The body as a value that is sent as JSON, with the content type `application/json`. Values that JSON cannot hold, such as
@@ -24,7 +24,7 @@ export interface EffectInput {
    */
   readonly time?: Date | undefined;
   /**
-   * Headers to send. A broker does not get those that it uses itself, such as `CC`, `x-death` and `Nats-…`.
+   * Headers to send, up to 64 KiB together. A broker does not get those that it uses itself, such as `CC`, `x-death` and `Nats-…`.
    */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /** The tenant that it belongs to, or `""` for none. Default: the message's tenant in a handler's own outbox, and `""` outside handlers. */

@@ -1,5 +1,6 @@
 import { InboxError } from "../errors.ts";
 import { parseEffectJson } from "../message/large-integers.ts";
+import { jsonExcess } from "../util/json-limits.ts";
 import { showValue } from "../util/show-value.ts";
 import { decodeUtf8, withoutByteOrderMark } from "../message/utf8.ts";
 import { digestToSend } from "../store/converted-effect.ts";
@@ -86,8 +87,9 @@ export function effectOf(destination: string, taken: TakenEffect): Effect {
     json() {
       // The error of JSON.parse quotes the payload.
       const json = parseEffectJson(withoutByteOrderMark(text() ?? "null"));
-      if (json === undefined) throw malformed(id, "JSON");
-      return json;
+      if (json !== undefined) return json;
+      const excess = jsonExcess(text() ?? "");
+      throw malformed(id, excess === undefined ? "JSON" : `parsed, because ${excess}`);
     },
   };
   if (taken.origin !== undefined) origins.set(effect, taken.origin);

@@ -181,7 +181,7 @@ test("a receipt names a long namespace once, and one over maxAnswerBytes is refu
 });
 
 test("compressed parts may unpack to maxPayloadBytes, and no more", async (t) => {
-  const { send } = await as4(t, { identity: readAs4({ maxPayloadBytes: 100_000 }) });
+  const { send, effects, quarantined } = await as4(t, { identity: readAs4({ maxPayloadBytes: 100_000 }) });
   const withPart = (bytes: number): Buffer =>
     Buffer.concat([
       Buffer.from(`--b1\r\nContent-ID: <soap@x>\r\n\r\n${withAttachment}\r\n`),
@@ -193,6 +193,8 @@ test("compressed parts may unpack to maxPayloadBytes, and no more", async (t) =>
   const bomb = await send({ headers, body: withPart(100_001) });
   assert.deepEqual([bomb.status, problemIn(bomb).code], [413, "too-large"]);
   assert.equal((await send({ headers, body: withPart(100_000) })).status, 200);
+  assert.equal(Object.keys(await effects()).length, 1);
+  assert.equal((await quarantined()).length, 1);
 });
 
 test("a request without the attachment that it names gets no receipt, and its id stays unused", async (t) => {

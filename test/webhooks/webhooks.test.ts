@@ -261,7 +261,7 @@ test("CloudEvents by HTTP: source and id name the event, a retry is a duplicate,
   assert.deepEqual(rows, [{ n: 0 }], "what is answered alike each time is not kept");
 });
 
-test("a batch of over 10,000 messages is refused whole, and many unreadable ones are one entry in quarantine", async (t) => {
+test("a batch of over 10,000 messages goes to quarantine whole, and many unreadable ones are one entry in quarantine", async (t) => {
   const { send, quarantined, pool, logged } = await httpCase(t, {
     identity: "cloudevents",
     verify: () => true,
@@ -270,10 +270,10 @@ test("a batch of over 10,000 messages is refused whole, and many unreadable ones
   const batch = (length: number): string => JSON.stringify(Array.from({ length }, () => 1));
   const refused = await send({ headers, body: batch(10_001) });
   assert.deepEqual([refused.status, problemIn(refused).code], [413, "too-large"]);
-  assert.deepEqual(await quarantined(), []);
+  assert.equal((await quarantined()).length, 1);
   assert.match(logged.join("\n"), /^warn: A request was refused with 413: /m);
   assert.equal((await send({ headers, body: batch(10_000) })).status, 202);
-  assert.equal((await quarantined()).length, 1);
+  assert.equal((await quarantined()).length, 2);
   assert.equal((await pool.query("select from message")).rowCount, 0);
 });
 

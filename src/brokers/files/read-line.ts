@@ -1,5 +1,5 @@
 import { addNotes, withOrigin } from "../../message/create-message.ts";
-import { capturedDeliveries, forCaptures } from "../../message/formats/captured.ts";
+import { documentDeliveries, forCaptures } from "../../message/formats/captured.ts";
 import { readCloudEvent } from "../../message/formats/cloudevents.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
 import { isRejected, type Received } from "../../message/message.ts";
@@ -35,7 +35,7 @@ export function createLineReader(options: ReadLineOptions): LineReader {
   const read = (bytes: Buffer): readonly Received[] =>
     // A shortcut for structured events, which takes half the time. In a captured message, the quotes would be escaped.
     (identity === "cloudevents" ? structuredEvent(bytes, tenant) : undefined) ??
-    capturedDeliveries(bytes, fileName, format).flatMap((delivery) =>
+    documentDeliveries(bytes, fileName, format).flatMap((delivery) =>
       items.read({ ...delivery, tenant }, bytes),
     );
   return {

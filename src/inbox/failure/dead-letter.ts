@@ -31,7 +31,7 @@ export function withLetter(context: LaneContext, entry: QuarantineInsert): Quara
     // It has no key. In the same consumer, it would otherwise wait behind the message that it reports.
     const effect = { ...name, type, payload, headers: Object.fromEntries(headers) };
     const { producer: own, check } = context.settings.outbox;
-    return checkEffect(own, effect, { clock: check.clock });
+    return checkEffect(own, effect, { clock: check.clock, acceptedBytes: () => Infinity });
   };
   return { ...entry, letter };
 }

@@ -1,5 +1,6 @@
 import { descentOf } from "../../message/descent.ts";
 import { identityDigest } from "../../message/identity.ts";
+import type { Message } from "../../message/message.ts";
 import { withAddress } from "../../outbox/check-effect.ts";
 import { explainUnknown } from "../../outbox/explain-unknown.ts";
 import type { ChangeIn, EffectAddress } from "../../store/effects/cancel.ts";
@@ -23,6 +24,8 @@ export interface OutboxCall extends TenantSource {
   /** The handler's own `tx`, so that its savepoints and its turn hold for these statements. */
   readonly tx: HandlerTx & { asksFor(kind: "effect"): unknown };
   readonly item: Item | undefined;
+  /** The message or the batch that the handler has got. */
+  readonly subject: unknown;
 }
 
 /**
@@ -69,3 +72,10 @@ function causeOf(consumer: string, item: Item): ChangeIn["cause"] {
   if (descent?.isCorrection === true) return undefined;
   return { shared: identityDigest(`${descent?.name ?? consumer}@`, item), own: idDigestOf(item) };
 }
+
+/** The size of the payloads and headers that a handler has got. */
+export const bytesOfCall = (call: OutboxCall | undefined): number =>
+  ([call?.subject ?? []].flat() as Message[]).reduce(
+    (sum, { bytes, headers }) => sum + (bytes?.byteLength ?? 0) + Buffer.byteLength(JSON.stringify(headers)),
+    0,
+  );

@@ -58,12 +58,25 @@ export function as4(options: As4Options = {}): Format {
     async readAsync(delivery) {
       const reading = readDelivery(delivery, maxPayloadBytes);
       let step = reading.next();
-      while (step.done !== true) step = reading.next(await unpack(step.value));
+      let small = smallBytes;
+      while (step.done !== true) {
+        const maxBytes = Math.min(step.value.maxBytes, small);
+        let content = maxBytes < 1 ? tooLarge : await unpack({ ...step.value, maxBytes });
+        if (content === tooLarge && maxBytes < step.value.maxBytes) {
+          await delivery.waitForMemory?.();
+          content = await unpack(step.value);
+        }
+        small -= "code" in content ? 0 : content.byteLength;
+        step = reading.next(content);
+      }
       return step.value;
     },
   };
   return withParts(options, format, { makesOwnHeaders: true });
 }
+
+/** Up to so many decompressed bytes, a request does not wait for others. */
+const smallBytes = 2 * 1024 * 1024;
 
 /** A compressed part. The reading generator yields it, and continues with the decompressed bytes. */
 interface Packed {
@@ -73,9 +86,18 @@ interface Packed {
 
 type Reading<Result> = Generator<Packed, Result, Uint8Array | Fault>;
 
-function unpackSync({ content, maxBytes }: Packed): Uint8Array | Fault {
+/** A gzip stream ends with its size. A single chunk of that size saves zlib a copy of the whole. */
+function zlibOptions({ content, maxBytes }: Packed): ZlibOptions {
+  const stated = content.byteLength < 4 ? 0 : Buffer.from(content.subarray(-4)).readUInt32LE();
+  return {
+    maxOutputLength: maxBytes,
+    chunkSize: Math.max(16_384, Math.floor(Math.min(stated, maxBytes)) + 1),
+  };
+}
+
+function unpackSync(packed: Packed): Uint8Array | Fault {
   try {
-    return gunzipSync(content, { maxOutputLength: maxBytes });
+    return gunzipSync(packed.content, zlibOptions(packed));
   } catch (error) {
     return unpackFault(error);
   }
@@ -83,15 +105,15 @@ function unpackSync({ content, maxBytes }: Packed): Uint8Array | Fault {
 
 const gunzipAsync = promisify<Uint8Array, ZlibOptions, Uint8Array>(gunzip);
 
-const unpack = ({ content, maxBytes }: Packed): Promise<Uint8Array | Fault> =>
-  gunzipAsync(content, { maxOutputLength: maxBytes }).catch(unpackFault);
+const unpack = (packed: Packed): Promise<Uint8Array | Fault> =>
+  gunzipAsync(packed.content, zlibOptions(packed)).catch(unpackFault);
 
 const unpackFault = (error: unknown): Fault =>
   (error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE"
     ? tooLarge
     : fault("malformed", "A payload part of the AS4 message is not gzip, although it says so.");
 
-const tooLarge = fault("too-large", "The payload parts of the AS4 message are over the limit of the source.");
+const tooLarge = fault("too-large", "The payload parts of the AS4 message are over maxPayloadBytes.");
 
 function* readDelivery(delivery: RawDelivery, maxPayloadBytes: number): Reading<readonly ReadItem[]> {
   const { body } = delivery;
@@ -233,15 +255,25 @@ function* readAttachments(
   return contents;
 }
 
-function joinContents(contents: readonly Content[]): Uint8Array | string {
+/** Writes the JSON straight into bytes. As strings, each part would be in memory four times. */
+function joinContents(contents: readonly Content[]): Uint8Array {
   if (contents.length === 1) return contents[0]!.content;
-  return JSON.stringify(
-    contents.map(({ href, mimeType, content }) => ({
-      href,
-      mimeType,
-      base64: Buffer.from(content).toString("base64"),
-    })),
+  const heads = contents.map(
+    ({ href, mimeType }, at) =>
+      (at === 0 ? "[" : '"},') + JSON.stringify({ href, mimeType, base64: "" }).slice(0, -2),
   );
+  const encoded = contents.reduce((sum, { content }) => sum + 4 * Math.ceil(content.byteLength / 3), 0);
+  const json = Buffer.alloc(Buffer.byteLength(heads.join("")) + encoded + 3);
+  let end = 0;
+  for (const [at, { content }] of contents.entries()) {
+    end += json.write(heads[at]!, end);
+    const bytes = Buffer.from(content.buffer, content.byteOffset, content.byteLength);
+    // Base64 can be cut after any multiple of three bytes.
+    for (let from = 0; from < bytes.length; from += 30_000)
+      end += json.write(bytes.toString("base64", from, from + 30_000), end);
+  }
+  json.write('"}]', end);
+  return json;
 }
 
 const propertyOf = (info: PartInfo, name: string): string =>

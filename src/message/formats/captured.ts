@@ -47,12 +47,17 @@ export function capturedDeliveries(
     deliveriesOf(part, parseJson(part), isItem) ?? [{ body: part, channel }];
   const document = parseJson(text);
   if (document !== undefined) return deliveriesOf(text, document) ?? whole;
-  const lines = text.split(/\r?\n/).filter((line) => line.trim() !== "");
+  const lines = text
+    .matchAll(/[^\n]+/g)
+    .map(([line]) => line.replace(/\r$/, ""))
+    .filter((line) => line.trim() !== "")
+    .take(maxMessagesPerDelivery + 1)
+    .toArray();
   const parts = parseJson(lines[0]!) === undefined ? documentsIn(text) : lines;
   return parts === undefined ? whole : readParts(parts, text);
 }
 
-/** `capturedDeliveries` for a file that a run takes as one delivery, and so with the limit of one. */
+/** `capturedDeliveries` for a file or a line that a run takes as one delivery, and so with the limit of one. */
 export function documentDeliveries(
   file: Uint8Array,
   channel: string,
@@ -118,7 +123,7 @@ function withTextBodies(written: string, value: unknown, isItem = false): unknow
 }
 
 const isStructure = (value: unknown): boolean =>
-  typeof value === "object" && value !== null && !(revive(value) instanceof Uint8Array);
+  typeof value === "object" && value !== null && !isBufferJson(value);
 
 const listNames = ["deliveries", "messages", "Messages"] as const;
 
@@ -182,8 +187,9 @@ function bodyOf(item: unknown): RawDelivery["body"] | undefined {
   if (typeof base64 === "string") return Buffer.from(base64, "base64");
   const names = ["rawBody", "Body", "valueUtf8", ...(hasHeaders(item) ? ["body", "value", "data"] : [])];
   for (const name of names) {
-    const value = revive(property(item, name));
-    if (value === null || typeof value === "string" || value instanceof Uint8Array) return value;
+    const value = property(item, name);
+    if (value === null || typeof value === "string") return value;
+    if (isBufferJson(value)) return Buffer.from(value.data);
   }
   return undefined;
 }
@@ -191,11 +197,13 @@ function bodyOf(item: unknown): RawDelivery["body"] | undefined {
 const textOf = (item: unknown, names: readonly string[]): string | undefined =>
   names.map((name) => propertyText(item, name)).find((text) => text !== undefined);
 
+const isBufferJson = (value: unknown): value is { readonly data: number[] } =>
+  property(value, "type") === "Buffer" && Array.isArray(property(value, "data"));
+
 /** Turns the JSON form of a Buffer back into bytes, a few levels deep. */
 function revive(value: unknown, depth = 0): unknown {
   if (typeof value !== "object" || value === null || depth > 4) return value;
-  const data = property(value, "data");
-  if (property(value, "type") === "Buffer" && Array.isArray(data)) return Buffer.from(data as number[]);
+  if (isBufferJson(value)) return Buffer.from(value.data);
   if (Array.isArray(value)) return value.map((item) => revive(item, depth + 1));
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, revive(item, depth + 1)]));
 }

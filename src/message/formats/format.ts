@@ -28,6 +28,8 @@ export interface RawDelivery {
   readonly origin?: Origin | undefined;
   /** Whether `headers` are those of an HTTP request. */
   readonly isRequest?: boolean | undefined;
+  /** Resolves when `readAsync` may decompress this delivery to a large size. One such request of a route is in memory at a time. */
+  readonly waitForMemory?: (() => Promise<void>) | undefined;
 }
 
 /** Says where each part of a message was found, for `inbox identify`. */

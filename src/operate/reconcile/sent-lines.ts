@@ -1,6 +1,7 @@
 import { createLineSplitter, type Line } from "../../brokers/files/line-splitter.ts";
 import { decodeUtf8 } from "../../message/utf8.ts";
 import { objectFields, type ListRecord, type SentColumns } from "./list-record.ts";
+import { parseJson } from "../../util/parse-json.ts";
 import { jsonSyntaxError } from "../../message/json-syntax.ts";
 
 /** How the lines of a file are read. */
@@ -40,11 +41,9 @@ export function likelyIds(firstLines: readonly string[]): LineRule {
 export const jsonLines = (columns: SentColumns): LineRule => ({
   maxLineBytes: 16 * 1024 * 1024,
   fieldsOf(text) {
-    try {
-      return objectFields(JSON.parse(text), columns);
-    } catch {
-      return `It is not valid JSON: ${jsonSyntaxError(text)?.replace("line 1, ", "")}.`;
-    }
+    const value = parseJson(text);
+    if (value !== undefined) return objectFields(value, columns);
+    return `It is not valid JSON: ${jsonSyntaxError(text)?.replace("line 1, ", "")}.`;
   },
 });
 

@@ -22,6 +22,11 @@ export async function answerMessages(
   if (messages.length > 1) return answerBatch(messages, verified);
   if (isRejected(first)) {
     const [processed] = await settle([first], async (call) => [await options.engine.process(first, call)]);
+    // It is in quarantine, but its sender may be able to send less at once.
+    if (first.rejected.code === "too-large" && processed!.settle !== "retry") {
+      const title = "The request contains too many messages, or they are too large.";
+      throw new Refusal({ status: 413, code: "too-large", title, detail: first.rejected.text });
+    }
     return outcomeResponse(processed!, settings.settledStatus);
   }
   if (settings.format?.name !== "as4") return answerOne(first, verified);
@@ -32,11 +37,7 @@ function refuseUnreadable(messages: readonly Received[], { format, isQuestion }:
   const unreadable = messages.find(isRejected);
   if (unreadable === undefined) return;
   const { code } = unreadable.rejected;
-  // Each retry would store it again. The sender must send less at once.
-  if (messages.length === 1 && code === "too-large") {
-    const title = "The request contains too many messages, or they are too large.";
-    throw new Refusal({ status: 413, code, title });
-  }
+  if (messages.length === 1 && code === "too-large" && !isQuestion(unreadable.type)) return;
   if (format?.name === "as4" || isQuestion(unreadable.type)) {
     throw new Refusal({ status: 400, code, title: "The request contains no readable message." });
   }
