@@ -117,7 +117,10 @@ test("a handler and a dead letter pass on a message that is over the limits of a
   const size = limits.maxEffectBytes + 1;
   const large = { producer: "shop", payload: Buffer.alloc(size), headers: { note: "x".repeat(100_000) } };
   await consumer.route("passing").process({ ...large, id: "1" });
-  await resultOf(consumer.route("failing").process({ ...large, id: "2" }));
+  await consumer
+    .route("failing")
+    .process({ ...large, id: "2" })
+    .catch(resultOf);
   await consumer.start(quietly);
   await until(() => sizes.length === 2);
   assert.deepEqual(sizes, [size, size]);
