@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 # The compiler and the libraries are for Confluent's client, where npm cannot download a build of it.
-packages=(pgbouncer postgresql-client rabbitmq-server nats-server prometheus chromium default-jre-headless maven
+packages=(pgbouncer pgpool2 postgresql-client rabbitmq-server nats-server prometheus chromium default-jre-headless maven
   g++ make python3 libssl-dev zlib1g-dev libzstd-dev libcurl4-openssl-dev libsasl2-dev)
 if [ "$(id -u)" = 0 ] && [ -x /usr/bin/apt-get ] && ! dpkg -s "${packages[@]}" >/dev/null 2>&1; then
   apt-get update -q

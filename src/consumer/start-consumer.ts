@@ -15,6 +15,7 @@ import {
 } from "../util/options/option-rules.ts";
 import { maxDrainMs, startService, type Service, type ServiceParts } from "./service/service.ts";
 import { aWebhookPath, type Served } from "./service/entrance.ts";
+import { connectWhenAwake } from "../store/drivers/wake-up.ts";
 import { homeStore } from "../store/many-schemas/schema-stores.ts";
 import { findLoss } from "../store/schema/check-schema.ts";
 import { ping } from "../store/ping.ts";
@@ -132,6 +133,7 @@ async function partsOf(opened: OpenConsumer): Promise<Pick<ServiceParts, "receiv
   }
   const relay = await opened.createRelay();
   const home = homeStore(opened.store);
+  (await connectWhenAwake(home.driver)).release();
   await ping(home);
   // The ids and the messages are there, or the ping would have failed. So the service may still work.
   const loss = await findLoss(await home.connect(), home.schema);

@@ -45,7 +45,7 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
   const store = canBegin ? given : withoutBegin(given);
   await checkDefinitions(store);
   const askedAt = now();
-  const server = await serverFacts(store);
+  const server = await serverFacts(store, canBegin);
   const answeredAt = now();
   const tables = await tableFaults(store, oldMs);
   // Without all rights or transactions, reading the tables could fail. This is a finding itself.

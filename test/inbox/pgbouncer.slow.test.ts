@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import postgresJs from "postgres";
-import type { MessageHandler } from "../../src/index.ts";
+import postgresJs4 from "postgres-4";
+import { defineConsumer, type MessageHandler } from "../../src/index.ts";
+import { message as order, quietly, shop } from "../consumer/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { pgbouncerPath, startPgbouncer } from "../support/pgbouncer.ts";
 import { testPool } from "../support/postgres.ts";
@@ -37,3 +39,40 @@ test("applies a batch once through a pooler that gives every transaction another
   assert.equal(Object.keys(await effects()).length, 200);
   assert.deepEqual(new Set(Object.values(await effects())), new Set([1]));
 });
+
+for (const [version, connect] of Object.entries({
+  3: postgresJs,
+  4: postgresJs4 as unknown as typeof postgresJs,
+}))
+  test(`postgres.js ${version} with its defaults prepares nothing behind a pooler`, async (t) => {
+    if (!requireOrSkip(t, pgbouncerPath() !== undefined, reason)) return;
+    const { url, options, closing, booked, logged } = await shop(t);
+    const pooled = await startPgbouncer(t, url);
+    const consumer = closing(
+      defineConsumer({
+        ...options,
+        pool: () => connect(pooled, { max: 4 }),
+        orm: (pool) => pool,
+        routes: {
+          orders: {
+            async handler({ id }, { db, tx }) {
+              await db`insert into public.booking (entry) values (${id})`;
+              await tx.query({ name: "named", text: "select $1::text", values: [id] });
+              // The driver itself prepares two statements, each for one use.
+              const kept =
+                await db`select statement from pg_prepared_statements where statement !~ 'pg_type|^listen '`;
+              assert.deepEqual([...kept], []);
+            },
+          },
+        },
+      }),
+    );
+    await consumer.start(quietly);
+    const orders = consumer.route("orders");
+    const ids = Array.from({ length: 20 }, (_, i) => `m${i}`);
+    await Promise.all(
+      ids.map((id, i) => (i % 2 === 0 ? orders.process(order(id)) : orders.accept(order(id)))),
+    );
+    assert.deepEqual((await booked(20)).toSorted(), ids.toSorted());
+    assert.doesNotMatch(logged.join("\n"), /prepared|fail/);
+  });

@@ -3,6 +3,8 @@ import { dirname, join } from "node:path";
 import type * as Pg from "pg";
 import type { ConsumerChanges } from "../../consumer/definition.ts";
 import type { OpenConsumer } from "../../consumer/open-consumer.ts";
+import { driverFor } from "../../store/drivers/detect.ts";
+import { connectWhenAwake, mayBeWakingUp } from "../../store/drivers/wake-up.ts";
 import { importPackage } from "../../util/import-package.ts";
 import { joinLocalPostgres } from "../../testing/local-postgres/local-postgres.ts";
 import { hasData } from "../../testing/local-postgres/server.ts";
@@ -44,7 +46,24 @@ export async function openDatabase(io: Io, options: OpenOptions): Promise<Databa
   const { url, description, leave } = await findDatabase(io, options.local);
   const pool = makePool(url, options);
   let closing: Promise<void> | undefined;
-  return { pool, description, close: () => (closing ??= endPool(pool).then(leave)) };
+  const close = (): Promise<void> => (closing ??= endPool(pool).then(leave));
+  await wakeDatabase(io, pool).catch(async (error: unknown) => {
+    await close();
+    throw error;
+  });
+  return { pool, description, close };
+}
+
+/** Waits for a database that is waking up, and rejects if it does not. Leaves any other error for the command to meet and explain. */
+export async function wakeDatabase(io: Io, pool: unknown): Promise<void> {
+  const notice = setTimeout(() => io.say("Waiting up to a minute for the database to answer."), 10_000);
+  try {
+    (await connectWhenAwake(driverFor(pool))).release();
+  } catch (error) {
+    if (mayBeWakingUp(error)) throw error;
+  } finally {
+    clearTimeout(notice);
+  }
 }
 
 /** `openDatabase`, unless the command has a declared consumer. Its pool stays open until the program ends. */

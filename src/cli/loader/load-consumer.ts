@@ -12,7 +12,7 @@ import type { OpenConsumer } from "../../consumer/open-consumer.ts";
 import type { Format } from "../../message/formats/format.ts";
 import { toFormat } from "../../message/formats/formats.ts";
 import { refuseStrayLists } from "../../operate/redact.ts";
-import { findDatabase, type OpenOptions, type Place } from "../database/database.ts";
+import { findDatabase, wakeDatabase, type OpenOptions, type Place } from "../database/database.ts";
 import { endPool } from "../database/load-driver.ts";
 import { UsageError } from "../exit-codes.ts";
 import { importModule } from "./import-module.ts";
@@ -90,7 +90,9 @@ export class DeclaredModule {
     const url = this.#place && (this.#place.url ?? "postgres:///");
     const consumer = this.given.with({ logger, ...changes, url });
     const description = this.#place?.description ?? `the database of ${this.path}`;
-    return (this.#connected = { consumer, parts: await openPartsOf(consumer), description });
+    this.#connected = { consumer, parts: await openPartsOf(consumer), description };
+    await wakeDatabase(io, this.#connected.parts.pool);
+    return this.#connected;
   }
 
   /** Ends the module's pool, even a fixed one, which would keep the process alive. */

@@ -1,5 +1,5 @@
 import { hasCode, isConnectFailure } from "../../errors.ts";
-import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
+import { onlyValue, query, queryCommitted, transaction, type StoreCore } from "../connection.ts";
 import { citusColumn } from "./citus-placement.ts";
 
 /** What the server says about itself, and about the role that asks. */
@@ -33,8 +33,9 @@ select quote_ident(current_user) as role, quote_ident(current_database()) as dat
 const collationSql = `
 select d.datcollversion <> pg_database_collation_actual_version(d.oid) from pg_database d where d.datname = current_database()`;
 
-export const serverFacts = async (store: StoreCore): Promise<ServerFacts> =>
-  (await query<ServerFacts>(store, factsSql))[0]!;
+/** Asks in a transaction if it can, because a proxy may send a lone select to a standby. */
+export const serverFacts = async (store: StoreCore, canBegin = true): Promise<ServerFacts> =>
+  (await (canBegin ? queryCommitted : query)<ServerFacts>(store, factsSql, []))[0]!;
 
 /** Whether the rules by which the database sorts text have changed since its indexes were made. */
 export const collationChanged = async (store: StoreCore, { versionNumber }: ServerFacts): Promise<boolean> =>

@@ -50,6 +50,13 @@ const onlyBegin = /^\s*begin(?:\s+[a-z ]+)?\s*$/i;
 /** Whether the statement is BEGIN. */
 export const isBegin = (text: string): boolean => onlyBegin.test(text);
 
+/**
+ * Marks one of the inbox's own reads for the primary. Pgpool-II would send it to a standby that lags, even inside a transaction.
+ * `set_config` goes to the primary anyway, and `noJitSql` must keep its text.
+ */
+export const forPrimary = (text: string): string =>
+  /^\s*(?:select(?! set_config)|with)\b/.test(text) ? `/*NO LOAD BALANCE*/${text}` : text;
+
 /** The SQLSTATEs after which the server closes: connection exceptions, shutdown, termination, session timeouts. */
 export const endsTheSession = (code: string): boolean => /^(?:08...|57P0[12345]|25P0[34])$/.test(code);
 
@@ -90,7 +97,14 @@ export function storeUnavailable(reason: string, cause?: unknown): InboxError {
   return new InboxError("store-unavailable", `Could not connect to PostgreSQL: ${reason}`, options);
 }
 
+/**
+ * Asked if the greeting's process id is the one that was announced. Pgpool-II announces the id from one of its servers, which may be the
+ * primary. It sends this unmarked read to the server that gets the session's reads.
+ */
+export const pidSql = "select pg_backend_pid()::text as pid";
+
 /** Asked first on each connection. `server`: each start of a server has its own time. */
 export const greeting =
+  `${forPrimary(pidSql)}, ` +
   "current_setting('DateStyle') as style, extract(epoch from pg_postmaster_start_time())::text as server, " +
   "current_setting('max_locks_per_transaction') as locks";

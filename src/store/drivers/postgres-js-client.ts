@@ -2,7 +2,7 @@ import { NativeQuery } from "../../orm/orm-kind.ts";
 import type { QueryResult } from "../statement.ts";
 import { ownParser, type Parser } from "./own-types.ts";
 import { mayKeepPlan } from "./kept-plans.ts";
-import type { PendingStatement } from "./pending.ts";
+import { forPrimary, type PendingStatement } from "./pending.ts";
 
 /** The part of a client of `postgres` (3.4) that is used. */
 export interface PostgresJsLike extends PostgresJsHandle {
@@ -63,16 +63,21 @@ export interface PostgresJsResult extends Array<unknown> {
   readonly state?: { readonly pid: number | null };
 }
 
-/** Makes the query for a statement. The inbox's own parsers read the rows of its own statements. */
+/** Makes the query for a statement. The inbox's own parsers read the rows of its own statements. Behind a pooler, nothing is prepared. */
 export function queryOn(
   handle: PostgresJsHandle,
   { text, values = [], format }: PendingStatement,
+  isPooled: boolean,
 ): PromiseLike<PostgresJsResult> {
-  if (values[0] instanceof NativeQuery) return values[0].on(handle as never) as PromiseLike<PostgresJsResult>;
+  if (values[0] instanceof NativeQuery) {
+    const native = values[0].on(handle as never) as PromiseLike<PostgresJsResult> & { options: object };
+    if (isPooled) native.options = { ...native.options, prepare: false };
+    return native;
+  }
   // With prepare: false on the client, this stays off.
-  const prepare = format === undefined ? mayKeepPlan(text) : format.name !== undefined;
+  const prepare = !isPooled && (format === undefined ? mayKeepPlan(text) : format.name !== undefined);
   const query = handle.unsafe(
-    text,
+    isPooled && format === undefined ? forPrimary(text) : text,
     values.map((value) => value ?? null),
     { prepare },
   );

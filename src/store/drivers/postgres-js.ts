@@ -11,6 +11,7 @@ import {
   endsTheSession,
   greeting,
   isBegin,
+  pidSql,
   refusal,
   spoilsSession,
   storeUnavailable,
@@ -54,7 +55,7 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
   const reserve = isVersion4(sql) ? () => sql.reserve() : reserveSurely(sql, open, () => openOne(sql, open));
   let carefulUntil = 0;
   let warn: ((text: string) => void) | undefined;
-  const seen: CaptureOptions["seen"] = { dateStyle: "", backends: new WeakMap() };
+  const seen: CaptureOptions["seen"] = { dateStyle: "", isPooled: false, backends: new WeakMap() };
   return {
     name: "postgres",
     maxConnections: sql.options.max,
@@ -175,8 +176,13 @@ interface Held {
 
 interface CaptureOptions {
   readonly open: OpenConnections;
-  /** What the last connection said about itself. */
-  readonly seen: { dateStyle: string; locksEach?: number; readonly backends: WeakMap<object, Backend> };
+  /** What the last connection said about itself. `isPooled`: whether any connection has led through a pooler. */
+  readonly seen: {
+    dateStyle: string;
+    isPooled: boolean;
+    locksEach?: number;
+    readonly backends: WeakMap<object, Backend>;
+  };
   /** Whether each statement waits for the answer to the one before it. */
   readonly oneByOne: boolean;
   /** Called when `postgres` could not convert a value. */
@@ -186,7 +192,8 @@ interface CaptureOptions {
 }
 
 function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
-  const { open, seen, oneByOne, onUnconverted } = options;
+  const { open, seen, onUnconverted } = options;
+  const oneByOne = (): boolean => options.oneByOne || seen.isPooled;
   const watch = transactionWatch();
   const unanswered = new Set<PendingStatement>();
   let raw: PostgresJsConnection | Connection4 | null = null;
@@ -200,7 +207,7 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
   let listeners: ((error: Error) => void)[] = [];
 
   // Only a statement leads to the connection. It travels with the next one.
-  const probe = handle.unsafe(`select pg_backend_pid()::text as pid, ${greeting}`, [], {
+  const probe = handle.unsafe(greeting, [], {
     onexecute(connection: PostgresJsConnection) {
       raw = connection;
       open.watch(connection);
@@ -218,7 +225,13 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
     },
     onLost,
   );
-  const usable = Promise.resolve(probe).then(
+  const probed = Promise.resolve(probe).then(async (answer) => {
+    if (backend !== undefined || seen.isPooled || raw === null) return answer;
+    const [reader] = (await handle.unsafe(pidSql)) as { pid?: string }[];
+    seen.isPooled ||= Number(reader?.pid) !== answer.state?.pid;
+    return answer;
+  });
+  const usable = probed.then(
     (answer) => {
       isProbed = true;
       pid = answer.state?.pid ?? null;
@@ -226,10 +239,11 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
       backend = {
         key: keyOf(probe),
         server: said?.server ?? "",
-        pid: Number(said?.pid) === pid ? pid : undefined,
+        pid: Number(said?.pid) === pid && !seen.isPooled ? pid : undefined,
       };
       // Without a process id, nothing would show that version 3 has reconnected.
       if (raw !== null && (pid !== null || "lease" in raw)) seen.backends.set(raw, backend);
+      seen.isPooled ||= backend.pid === undefined;
       seen.locksEach = Number(said?.locks);
       seen.dateStyle = said?.style ?? "ISO";
       if (raw !== null) return;
@@ -260,7 +274,7 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
           );
         const statement = { text, values, format, resolve, reject };
         unanswered.add(statement);
-        if (oneByOne) turn = turn.then(() => send(statement));
+        if (oneByOne()) turn = turn.then(() => send(statement));
         else sendWhenBegun(statement);
       });
       answer.catch(ignore);
@@ -300,12 +314,12 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
   async function send(statement: PendingStatement): Promise<void> {
     if (!unanswered.has(statement)) return;
     // The probe counts as a neighbour while it is on the wire.
-    const alone = () => oneByOne || (unanswered.size === 1 && isProbed);
+    const alone = () => oneByOne() || (unanswered.size === 1 && isProbed);
     const wasAlone = alone();
     const { text, format } = statement;
     if (format !== undefined && statement.values?.includes(undefined) === true) options.onUndefined();
     try {
-      const answer = await queryOn(handle, statement);
+      const answer = await queryOn(handle, statement, seen.isPooled);
       const result = asResult<never>(answer, format === undefined);
       if (!unanswered.delete(statement)) return;
       if (pid !== null && result.pid !== null && result.pid !== pid) {

@@ -1,6 +1,6 @@
 import { ignore } from "../../../errors.ts";
 import type { RowFormat } from "../../statement.ts";
-import { greeting } from "../pending.ts";
+import { greeting, pidSql } from "../pending.ts";
 import { KeptStatements } from "./pg-kept-statements.ts";
 import { MessageWriter } from "./pg-messages.ts";
 
@@ -19,6 +19,7 @@ export interface PgPoolLike {
       }
     | undefined;
   readonly totalCount?: number;
+  readonly _clients?: readonly { readonly _connecting?: boolean }[];
   readonly idleCount?: number;
   readonly waitingCount?: number;
   readonly Client?: unknown;
@@ -201,13 +202,15 @@ export async function greet(client: PgClientLike): Promise<Session> {
   });
   // The pool does not listen while a client is in use.
   client.on("error", ignore);
-  const answer = await client.query(`select pg_backend_pid()::text as pid, ${greeting}`);
-  client.removeListener("error", ignore);
+  const answer = await client.query(greeting);
   const [row] = Array.isArray(answer) ? [] : (answer.rows as GreetingRow[]);
+  // A pooler reports a process id that it made up.
+  const isAnnounced = known === undefined && Number(row?.pid) === client.processID;
+  const reader = isAnnounced ? ((await client.query(pidSql)) as PgOneResult).rows[0] : undefined;
+  client.removeListener("error", ignore);
   if (row?.pid === undefined) throw new Error("The connection gave the answer to another statement.");
   if (known !== undefined) return known;
-  // A pooler reports a process id that it made up.
-  const server = Number(row.pid) === client.processID ? row.server : undefined;
+  const server = (reader as GreetingRow | undefined)?.pid === row.pid ? row.server : undefined;
   const session = Object.assign(heard, { parts, server, dateStyle: row.style, locksEach: Number(row.locks) });
   sessions.set(client, session);
   return session;

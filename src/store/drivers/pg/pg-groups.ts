@@ -43,11 +43,12 @@ export interface Group {
 
 // Statements that cannot begin, end or leave a transaction. Only these share a Sync. With values, PostgreSQL
 // refuses a second statement in the text. Without values, the text must not look as if it contained one.
-const staysInside = /^\s*(?:insert|update|delete|select|with|merge|values|set|show)\b/i;
+const staysInside =
+  /^(?:\/\*NO LOAD BALANCE\*\/)?\s*(?:insert|update|delete|select|with|merge|values|set|show)\b/i;
 const several = /;\s*\S/;
 
 // Any function may change a setting.
-const mayChangeSettings = /^\s*set\b|^\s*select\b[^(]*\(|set_config/i;
+const mayChangeSettings = /^\s*set\b|^(?:\/\*NO LOAD BALANCE\*\/)?\s*select\b[^(]*\(|set_config/i;
 
 /** What the text of a statement says about its place in a flight. */
 export interface Wording {

@@ -6,7 +6,14 @@ import { within } from "../../../util/within.ts";
 import type { QueryResult } from "../../statement.ts";
 import type { Driver, DriverConnection } from "../driver.ts";
 import { connectInTime } from "../connect-in-time.ts";
-import { connectionLost, isOutOfDate, refusal, spoilsSession, storeUnavailable } from "../pending.ts";
+import {
+  connectionLost,
+  forPrimary,
+  isOutOfDate,
+  refusal,
+  spoilsSession,
+  storeUnavailable,
+} from "../pending.ts";
 import { unwatched } from "../../../util/unwatched.ts";
 import { pgBeside } from "./pg-beside.ts";
 import { pgChain } from "./pg-chain.ts";
@@ -113,9 +120,11 @@ async function greetInTime(client: PgClientLike, timeoutMs: number): Promise<Ses
 }
 
 /** A full pool looks like a server that does not answer. */
-function whyNone({ totalCount, options }: PgPoolLike): string | undefined {
+function whyNone({ totalCount, options, _clients }: PgPoolLike): string | undefined {
+  // The pool also counts the clients that are still connecting.
+  if (_clients?.some((client) => client._connecting)) return "the server has not answered a new connection.";
   if (totalCount === undefined || totalCount !== options?.max) return undefined;
-  return `all ${totalCount} of the pool are in use. Raise its max, or find the code that keeps them.`;
+  return `all ${totalCount} of the pool are in use. If the pool is yours, raise its max, or find the code that keeps them.`;
 }
 
 /**
@@ -175,12 +184,15 @@ function hold(client: PgClientLike, session: Session, { mayName, wanted }: Holdi
       if (refused) reject(refused);
       else if (lost) reject(lost);
       else if (!held) reject(new InboxError(givenBack.code, givenBack.message));
+      else if (server === undefined && format === undefined)
+        wire.send({ text: forPrimary(text), values, format, resolve, reject });
       else wire.send({ text, values, format, resolve, reject });
       return answer;
     },
     // Flights refuse a statement before `query` returns.
     sendsAll: () => parts !== null && !hasFailed,
-    sharesTransaction: parts !== null,
+    // Without a BEGIN, a proxy may take a function that writes for a read.
+    sharesTransaction: parts !== null && server !== undefined,
     server: () => server,
     pid: () => (server === undefined ? undefined : (client.processID ?? undefined)),
     dateStyle: () => session.dateStyle,
