@@ -27,8 +27,10 @@ function mapParts({ pointer, text, trees }: Part, change: (part: Part) => string
       .flatMap((tree) => (tree.leftOut ? tree : [tree.children.get(token), tree.children.get("*")]))
       .filter((tree) => tree !== undefined);
     const below = `${pointer}/${token.replaceAll("~", "~0").replaceAll("/", "~1")}`;
-    const part = { pointer: below, text: text.slice(start, end), trees: inner };
-    changed.push(text.slice(at, start), change(part));
+    changed.push(
+      text.slice(at, start),
+      change({ pointer: below, text: text.slice(start, end), trees: inner }),
+    );
     at = end;
   }
   return changed.join("") + text.slice(at);

@@ -72,11 +72,10 @@ export function readEffect(
   const { payload, headers: own } = bodyOf(id, input);
   const headers = added === undefined ? (own ?? noHeaders) : { ...added, ...own };
   checkDestination(id, destination);
-  const candidate = { tenant, producer, id, payload, key, type, time: input.time, headers };
+  const candidate = { destination, tenant, producer, id, payload, key, type, time: input.time, headers };
   const fault = nearMissIn(input, fields) ?? (checkIdentity(candidate) ?? checkContent(candidate))?.text;
   if (fault !== undefined) throw invalid(id, fault.replace("The message has", "It has"));
-  const sized = { payload, key, headers };
-  const excess = excessOf(sized, 0) && excessOf(sized, acceptedBytes?.() ?? 0);
+  const excess = excessOf(candidate, 0) && excessOf(candidate, acceptedBytes?.() ?? 0);
   if (excess !== undefined) throw invalid(id, excess);
   const delayMs = delayOf(id, input, clock);
   // Without a time, the database dates it. That would miss the kit's time, and be a moment off `notBefore`, which at midnight is another day.
@@ -160,10 +159,7 @@ function bodyOf(
 }
 
 /** Says which part of an effect is too large, if each may have `extra` bytes more than its limit. */
-function excessOf(
-  { payload, key, headers }: Pick<AskedEffect, "payload" | "key" | "headers">,
-  extra: number,
-): string | undefined {
+function excessOf({ payload, key, headers }: Omit<EffectInput, "id">, extra: number): string | undefined {
   const [most, mostOfField] = [maxEffectBytes + extra, maxEffectFieldBytes + extra];
   if (typeof payload === "string" ? isLongerThan(payload, most) : (payload?.byteLength ?? 0) > most)
     return `Its body is over ${most} bytes. Store the data elsewhere, and send its address.`;

@@ -86,18 +86,9 @@ interface Packed {
 
 type Reading<Result> = Generator<Packed, Result, Uint8Array | Fault>;
 
-/** A gzip stream ends with its size. A single chunk of that size saves zlib a copy of the whole. */
-function zlibOptions({ content, maxBytes }: Packed): ZlibOptions {
-  const stated = content.byteLength < 4 ? 0 : Buffer.from(content.subarray(-4)).readUInt32LE();
-  return {
-    maxOutputLength: maxBytes,
-    chunkSize: Math.max(16_384, Math.floor(Math.min(stated, maxBytes)) + 1),
-  };
-}
-
-function unpackSync(packed: Packed): Uint8Array | Fault {
+function unpackSync({ content, maxBytes }: Packed): Uint8Array | Fault {
   try {
-    return gunzipSync(packed.content, zlibOptions(packed));
+    return gunzipSync(content, { maxOutputLength: maxBytes });
   } catch (error) {
     return unpackFault(error);
   }
@@ -105,8 +96,8 @@ function unpackSync(packed: Packed): Uint8Array | Fault {
 
 const gunzipAsync = promisify<Uint8Array, ZlibOptions, Uint8Array>(gunzip);
 
-const unpack = (packed: Packed): Promise<Uint8Array | Fault> =>
-  gunzipAsync(packed.content, zlibOptions(packed)).catch(unpackFault);
+const unpack = ({ content, maxBytes }: Packed): Promise<Uint8Array | Fault> =>
+  gunzipAsync(content, { maxOutputLength: maxBytes }).catch(unpackFault);
 
 const unpackFault = (error: unknown): Fault =>
   (error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE"
@@ -258,10 +249,8 @@ function* readAttachments(
 /** Writes the JSON straight into bytes. As strings, each part would be in memory four times. */
 function joinContents(contents: readonly Content[]): Uint8Array {
   if (contents.length === 1) return contents[0]!.content;
-  const heads = contents.map(
-    ({ href, mimeType }, at) =>
-      (at === 0 ? "[" : '"},') + JSON.stringify({ href, mimeType, base64: "" }).slice(0, -2),
-  );
+  const fields = contents.map(({ href, mimeType }) => JSON.stringify({ href, mimeType, base64: "" }));
+  const heads = fields.map((text, at) => (at === 0 ? "[" : '"},') + text.slice(0, -2));
   const encoded = contents.reduce((sum, { content }) => sum + 4 * Math.ceil(content.byteLength / 3), 0);
   const json = Buffer.alloc(Buffer.byteLength(heads.join("")) + encoded + 3);
   let end = 0;

@@ -48,11 +48,8 @@ export function capturedDeliveries(
   const document = parseJson(text);
   if (document !== undefined) return deliveriesOf(text, document) ?? whole;
   const lines = text
-    .matchAll(/[^\n]+/g)
-    .map(([line]) => line.replace(/\r$/, ""))
-    .filter((line) => line.trim() !== "")
-    .take(maxMessagesPerDelivery + 1)
-    .toArray();
+    .split(/\r?\n(?:\s*\n)?/, maxMessagesPerDelivery + 2)
+    .filter((line) => line.trim() !== "");
   const parts = parseJson(lines[0]!) === undefined ? documentsIn(text) : lines;
   return parts === undefined ? whole : readParts(parts, text);
 }
