@@ -65,12 +65,12 @@ export function routeHere({
 
   async function open(url: string): Promise<Place> {
     const spare = await openPool(url);
-    const moved = await onDatabase(certified, url, spare);
+    const moved = await onDatabase(certified, { url, spare, isCase: true });
     const close = (): Promise<unknown> => Promise.all([moved.close(), within(spare.end(), 2_000)]);
     try {
-      if (definitionOf(moved.consumer).pool === spare) await spare.query("select");
+      if (moved.pool === spare) await spare.query("select");
       const { options } = await openRouteOf(moved.consumer.route(route));
-      return { pool: definitionOf(moved.consumer).pool, options, close };
+      return { pool: moved.pool, options, close };
     } catch (error) {
       await close();
       throw error;

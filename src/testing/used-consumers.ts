@@ -49,7 +49,10 @@ export class UsedConsumers {
     const { schema } = definitionOf(given);
     if (typeof schema === "string" && (await migrate(this.#pool, { schema })).from === 0)
       this.#restores.push(await takeSnapshot(this.#pool, schema));
-    const used = await onDatabase(given.with({ [ownClock]: this.clock } as object), this.#url, this.#pool);
+    const used = await onDatabase(given.with({ [ownClock]: this.clock } as object), {
+      url: this.#url,
+      spare: this.#pool,
+    });
     const original = clockOf(definitionOf(given));
     // A copy from another kit keeps the time of that kit.
     if (!(original instanceof KitClock)) this.clock.originals.add(original);

@@ -56,3 +56,19 @@ test("inbox certify names the lines that are not messages", async () => {
   assert.match(stderr, /line 3 is not a message[^\n]*\n[^\n]*line 4/);
   assert.equal(code, 2);
 });
+
+test("inbox certify accepts a joined client that reads DATABASE_URL", async () => {
+  const file = join(directory, "joined.mjs");
+  const list = join(directory, "joined.ndjson");
+  const source = `
+import knex from "${import.meta.resolve("knex")}";
+import { joined } from ${/"[^"]*index\.\w+"/.exec(moduleHead)![0]};
+const db = joined(knex({ client: "pg", connection: process.env.DATABASE_URL }));
+const handler = async (message) => void (await db("account").increment("balance", message.json().amount));
+export default defineConsumer({ name: "wallet", pool, orm: () => db, routes: { payments: { handler } } });`;
+  writeFileSync(file, moduleHead + source + prepare);
+  writeFileSync(list, samples);
+  const env = { DATABASE_URL: await testUrl() };
+  const { code, stdout, stderr } = await runInbox(["certify", file, "--messages", list], { env });
+  assert.equal(code, 0, stdout + stderr);
+});

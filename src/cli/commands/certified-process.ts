@@ -41,14 +41,15 @@ export async function serveParent(load: () => Promise<Consumer>): Promise<void> 
   await new Promise(() => undefined);
 }
 
-/** A consumer in a process of its own, which can be killed. It starts again for the next question. */
-export function consumerInChild(args: readonly string[]): Consumer {
+/** A consumer in a process of its own, which can be killed. It starts again for the next question. `url` is its `DATABASE_URL`. */
+export function consumerInChild(args: readonly string[], url: string): Consumer {
   let child: ChildProcess | undefined;
   let killed = false;
 
   function start(): ChildProcess {
     killed = false;
     const started = fork(process.argv[1]!, [...args, "--consumer-process"], {
+      env: { ...process.env, DATABASE_URL: url },
       serialization: "advanced",
       stdio: ["ignore", "pipe", "pipe", "ipc"],
     });
