@@ -103,7 +103,7 @@ const final = {
     "The list of sent messages contains something else, or changed while it was read. The message names the place. Nothing was compared.",
   "invalid-effect": "The effect cannot be sent. The message says what is wrong with it.",
   "effect-conflict":
-    "An effect with this id was asked for before with another payload, or a handler has asked for a cancelled id. Nothing was added. Use another id for another effect.",
+    "An effect with this id was asked for before with another payload, or a handler has asked for a cancelled id. Nothing was added. Give a new effect a new id, and a repeated effect the same payload.",
   "source-in-use": "A process still reads this source. Stop it, then retire the source.",
   "source-unknown":
     "No source with this name has reported progress for the consumer. See: npx --no-install inbox status",

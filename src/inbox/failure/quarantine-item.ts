@@ -1,6 +1,9 @@
 import { InboxError } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import type { RejectedMessage } from "../../message/message.ts";
+import { conflicting, effectConflict } from "../../outbox/effect-conflict.ts";
+import { query } from "../../store/connection.ts";
+import { firstPayload } from "../../store/effects/first-payload.ts";
 import { quarantineMessage } from "../../store/quarantine/quarantine-message.ts";
 import type { Item } from "../item.ts";
 import { leaveFollowers, parksKey } from "../key-order.ts";
@@ -16,9 +19,18 @@ import { storedError } from "./stored-error.ts";
 
 const untilLetter = { counts: false, permanent: false, afterMs: undefined, awaitsLetter: true };
 
+/** Adds the differing fields to an `effect-conflict`. The handler's transaction could not read them, because the conflict had aborted it. */
+async function withFields({ store }: LaneContext, error: unknown): Promise<unknown> {
+  const effect = conflicting.get(error as object);
+  if (effect === undefined) return error;
+  const rows = <Row>(sql: string, values?: readonly unknown[]) => query<Row>(store, sql, values);
+  return effectConflict(effect, await firstPayload({ rows, sealer: store.sealer }, effect));
+}
+
 /** Stores a message in quarantine. Rejects if the store does. */
 export async function quarantineItem(context: LaneContext, verdict: Quarantining): Promise<Recorded> {
-  const { batch, code, error, attempts } = verdict;
+  const { batch, code, attempts } = verdict;
+  const error = await withFields(context, verdict.error);
   const item = batch[0]!;
   const { pending } = item;
   const doubt = code === "payload-conflict" ? "conflict" : code === "late" ? "late" : undefined;

@@ -1,5 +1,5 @@
 import { ignore } from "../../errors.ts";
-import { effectConflict } from "../../outbox/check-effect.ts";
+import { effectConflict } from "../../outbox/effect-conflict.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
 import { knownEffects } from "../../store/effects/known-effects.ts";
 import { BuiltStatement, type QueryResult } from "../../store/statement.ts";
