@@ -12,7 +12,7 @@ import { wireProperties, type RabbitmqProperties } from "./properties.ts";
 import { Publisher } from "./publisher.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
-import { aFlag, anything, checkOptions, mustBe } from "../../util/options/option-rules.ts";
+import { aFlag, aListOfTexts, anything, checkOptions, mustBe } from "../../util/options/option-rules.ts";
 
 type Target = string | ((effect: Effect) => string);
 
@@ -50,6 +50,8 @@ export interface RabbitmqDestinationOptions extends SourceOption, PlainOption, D
    * If the function throws or returns a wrong value, the effect goes to quarantine.
    */
   readonly properties?: RabbitmqProperties | ((effect: Effect) => RabbitmqProperties) | undefined;
+  /** Headers to publish as numbers, such as `["x-delay"]`. Request them as strings: `"5000"`. Any other text sends the effect to quarantine. Default: none. */
+  readonly numberHeaders?: readonly string[] | undefined;
 }
 
 /**
@@ -70,6 +72,7 @@ export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destin
     routingKey: aTarget,
     mandatory: aFlag,
     properties: anything,
+    numberHeaders: aListOfTexts,
     uriSource: aFlag,
     plain: aFlag,
   });

@@ -20,7 +20,7 @@ export interface OutgoingMessage extends Envelope {
   readonly type: string | undefined;
   /** In seconds since 1970. */
   readonly timestamp: number | undefined;
-  readonly headers: Readonly<Record<string, string>>;
+  readonly headers: Readonly<Record<string, string | number>>;
 }
 
 // AMQP writes the length of short texts in one byte.
@@ -39,7 +39,7 @@ const brokerHeader =
 export function outgoingMessage(
   effect: Effect,
   { exchange, routingKey, mandatory = true, ...properties }: Envelope,
-  options: SourceOption & PlainOption,
+  options: SourceOption & PlainOption & { readonly numberHeaders?: readonly string[] | undefined },
 ): OutgoingMessage {
   checkShort("The exchange", exchange);
   checkShort("The routing key", routingKey);
@@ -66,7 +66,12 @@ export function outgoingMessage(
     // The broker ends the channel of a publisher that uses this name without consuming from it.
     replyTo: properties.replyTo ?? (replyTo === "amq.rabbitmq.reply-to" ? undefined : replyTo),
     timestamp: time === undefined || time.getTime() < 0 ? undefined : Math.floor(time.getTime() / 1_000),
-    headers: Object.fromEntries(headers),
+    headers: Object.fromEntries(
+      headers.map(([name, text]) => [
+        name,
+        options.numberHeaders?.includes(name) ? numberIn(name, text) : text,
+      ]),
+    ),
   };
 }
 
@@ -78,8 +83,15 @@ export function headerFrameBytes(message: OutgoingMessage): number {
   for (const value of Object.values(others))
     if (typeof value === "string") bytes += 1 + Buffer.byteLength(value);
   for (const [name, value] of Object.entries(headers))
-    bytes += 6 + Buffer.byteLength(name) + Buffer.byteLength(value);
+    bytes += 6 + Buffer.byteLength(name) + (typeof value === "number" ? 4 : Buffer.byteLength(value));
   return bytes;
+}
+
+function numberIn(header: string, text: string): number {
+  if (/^-?\d+(\.\d+)?$/.test(text) && Math.abs(Number(text)) <= Number.MAX_SAFE_INTEGER) return Number(text);
+  throw cannotSend(
+    `The header ${showValue(header)} is in numberHeaders, so it must be a number, such as "5000".`,
+  );
 }
 
 const isShort = (text: string): boolean => !isLongerThan(text, mostShortBytes);

@@ -84,3 +84,20 @@ test("wrong values of mandatory and properties are refused at the start", () => 
       code: "invalid-option",
     });
 });
+
+test("numberHeaders arrive as numbers, and another text refuses only its effect", async (t) => {
+  const at = await testQueue(t);
+  if (at === undefined) return;
+  const numberHeaders = ["x-delay", "schemaVersion", "at", "missing"];
+  const deliver = deliverer(t, { client: clientOf(at.url), queue: at.queue, plain: true, numberHeaders });
+  for (const text of ["", "soon", "0x10", "9007199254740993"])
+    assert.match(refusalOf(await deliver({ headers: { "x-delay": text } })), /"x-delay" is in numberHeaders/);
+  await deliver({ headers: { "x-delay": "5000", schemaVersion: "-1.5", at: "1900000000000", zip: "01234" } });
+  const got = await at.admin.get(at.queue, { noAck: true });
+  assert.deepEqual(got && { ...got.properties.headers }, {
+    "x-delay": 5000,
+    schemaVersion: -1.5,
+    at: 1_900_000_000_000,
+    zip: "01234",
+  });
+});
