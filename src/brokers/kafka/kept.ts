@@ -64,6 +64,8 @@ export async function reportKept(
       if (client.topicConfig === undefined) throw new Error(`${client.name} cannot ask`);
       kept.push(kafkaFacts(topic, await client.topicConfig(topic)));
     } catch (error) {
+      // The start reports a missing topic.
+      if ((error as { type?: unknown }).type === "UNKNOWN_TOPIC_OR_PARTITION") continue;
       intake.warn(
         `The source could not ask how long Kafka keeps ${topic} (${errorToLog(error)}), so it cannot check whether ids are kept long enough. ` +
           (client.topicConfig === undefined

@@ -83,6 +83,7 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
     if (!options.dryRun && isPartial(leftOut)) io.end(exitCodes.foundSomething);
     if (json) io.print(JSON.stringify({ wouldRun, ...leftOut }));
     else io.print([fit, countsLine(leftOut)].filter(Boolean).join(". Left out: ") + ".");
+    if (wouldRun > 0) io.say(`To run, leave out --dry-run, and give --at-most ${wouldRun} and --why.`);
     return;
   }
   await confirmAtMost(io, atMost, { fit, count: wouldRun, verb: "run", refused: "Nothing was run." });

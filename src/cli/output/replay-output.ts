@@ -37,7 +37,7 @@ export function planLines(plan: ReplayPlan, scope: ReplayScope): readonly string
   const { original } = plan;
   const unread = unreadOf(plan, scope);
   const counts: readonly (readonly [string, number | undefined])[] = [
-    ["stored, not applied", plan.stored],
+    ["waiting or in quarantine", plan.stored],
     ["conflicting", plan.conflicting],
     ["unreadable", plan.unreadable],
     ["late", plan.late],
@@ -100,7 +100,8 @@ export function countsLine(policy: ReplayPlan["policy"], counts: ReplayCounts): 
   const parts = [
     counted(deliveries, "message", "messages"),
     `${applied.toLocaleString("en-US")} applied`,
-    countsOf({ ignored: counts.ignored ?? 0, duplicates, superseded, stored, conflicts, rejected, late }),
+    countsOf({ ignored: counts.ignored ?? 0, duplicates, superseded, conflicts, rejected, late }),
+    countsOf({ "waiting or in quarantine": stored }),
     leftOut === "" ? "" : `left out: ${leftOut}`,
     countsOf({ "effects dropped": counts.effectsDropped }),
   ];

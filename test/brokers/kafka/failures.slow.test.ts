@@ -237,3 +237,20 @@ describe("failures at the broker", { concurrency: true }, () => {
     },
   );
 });
+
+test("a missing topic fails the start, without advice about permissions", async (t) => {
+  const at = await testTopic(t);
+  const client = at && (await clients["kafkajs"]!(t, at));
+  if (at === undefined || client === undefined) return;
+  const warnings: string[] = [];
+  const source = kafka({ client, topics: [`${at.topic}-missing`], groupId: at.groupId, identity });
+  t.after(() => source.close?.());
+  const intake = testIntake({
+    deliver: () => Promise.resolve(),
+    end() {},
+    kept() {},
+    warn: (text) => void warnings.push(text),
+  });
+  await assert.rejects(async () => source.start(intake), { code: "source-failed", message: /topic/ });
+  assert.doesNotMatch(warnings.join(), /DescribeConfigs/);
+});

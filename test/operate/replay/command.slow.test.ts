@@ -130,6 +130,7 @@ test("a dry run says what a run does, and the list says who did it", async (t) =
   const fix = ["--of", "accounting", "--compensate", "fix-1"];
   const plan = await inboxCommand("run", "--dry-run", ...fix, ...source);
   assert.match(plan.stdout, /would run +12/);
+  assert.match(plan.stderr, /leave out --dry-run, and give --at-most 12 and --why/);
   assert.match(plan.stdout, /original applied +12 by version 1/);
   assert.match(plan.stdout, /original never took +8/);
   const run = await answering(["12"], "run", module, ...fix, ...source, ...why, "--json");
@@ -262,7 +263,9 @@ test("a replay that runs again exits with 0 once its quarantine is decided", asy
   const source = ["--source", file("all.ndjson", linesOf(2)), ...moduleOf(), "--at-most", "2"];
   const run = () =>
     inboxCommand("run", module, "--of", "accounting", "--rebuild-as", "view", ...source, ...why);
-  assert.deepEqual([(await run()).code, (await run()).code], [3, 3]);
+  const [first, second] = [await run(), await run()];
+  assert.deepEqual([first.code, second.code], [3, 3]);
+  assert.match(second.stderr, /Done: .* 1 waiting or in quarantine/);
   await admin.repair("2", { payload: "{}" }, decider);
   const { code, stderr } = await run();
   assert.equal(code, 0, stderr);
