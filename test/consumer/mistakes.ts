@@ -56,7 +56,7 @@ defineConsumer({
     // @ts-expect-error -- Stripe has no such event
     misspelt: { webhook, handler: byType({ "invoice.payed": nothing }, ignore) },
     // @ts-expect-error -- also for a function whose parameters are inferred
-    inferred: { webhook, handler: byType({ "invoice.payed": ({ id }) => id }, ignore) },
+    inferred: { webhook, handler: byType({ "invoice.payed": ({ id }) => is(id) }, ignore) },
     withSchema: {
       webhook,
       // @ts-expect-error -- also with a schema

@@ -27,7 +27,7 @@ export function refuseUnknownNames(path: string, options: unknown, known: object
 /** For an object literal that may have members of its own: throws `invalid-option` if a name is nearly that of an option which it lacks. */
 export function refuseNearNames(path: string, given: object, known: object): void {
   if (Object.getPrototypeOf(given) !== Object.prototype) return;
-  for (const [name, value] of Object.entries(given)) {
+  for (const [name, value] of Object.entries(given) as [string, unknown][]) {
     const meant = Object.hasOwn(known, name) ? undefined : nearName(name, known);
     if (meant !== undefined && Reflect.get(given, meant) === undefined)
       refuseUnknownNames(path, { [name]: value }, known);
