@@ -220,3 +220,42 @@ test("a role without a right on the history still explains and searches, and is 
   ])
     assert.match((await get(path)).text, /no right on the table inbox_history/, path);
 });
+
+test("a history that an erasure has emptied gets no advice to keep one", async (t) => {
+  for (const kept of ["route", "destination"]) {
+    const place = await shop(t);
+    const handler: MessageHandler = (message, { outbox }) =>
+      void outbox.send({ destination: "mail", json: message.json() });
+    const consumer = place.closing(
+      defineConsumer({
+        ...place.options,
+        routes: { orders: { handler, ...(kept === "route" && { history: "7d" }) } },
+        destinations: { mail: { deliver: () => sent(), ...(kept === "destination" && { history: "7d" }) } },
+      }),
+    );
+    await consumer
+      .route("orders")
+      .process({ producer: "shop", id: "a", payload: '{"to":"ann@example.com"}' });
+    await consumer.runDue({ timeLimitMs: 10_000 });
+    const inbox = (...args: readonly string[]) => runHere(args, { env: { DATABASE_URL: place.url } });
+    const text = ["--text", "ann@example.com"];
+    const erased = await inbox(
+      "erase",
+      "--consumer",
+      place.options.name,
+      ...text,
+      "--at-most",
+      "2",
+      "--by",
+      "bob",
+      "--why",
+      "asked",
+    );
+    assert.equal(erased.code, 0, erased.stderr);
+    for (const flags of [[], kept === "route" ? ["--route", "orders"] : ["--destination", "mail"]]) {
+      const { stdout, stderr } = await inbox("history", "list", ...text, ...flags);
+      assert.equal(stdout, "");
+      assert.doesNotMatch(stderr, /option history/, `${kept} ${flags.join(" ")}: ${stderr}`);
+    }
+  }
+});

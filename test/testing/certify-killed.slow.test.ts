@@ -62,7 +62,7 @@ test("inbox certify accepts a joined client that reads DATABASE_URL", async () =
   const list = join(directory, "joined.ndjson");
   const source = `
 import knex from "${import.meta.resolve("knex")}";
-import { joined } from ${/"[^"]*index\.\w+"/.exec(moduleHead)![0]};
+const { joined } = globalThis.inboxLibrary;
 const db = joined(knex({ client: "pg", connection: process.env.DATABASE_URL }));
 const handler = async (message) => void (await db("account").increment("balance", message.json().amount));
 export default defineConsumer({ name: "wallet", pool, orm: () => db, routes: { payments: { handler } } });`;
