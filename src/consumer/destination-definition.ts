@@ -98,7 +98,7 @@ export interface MadeDestination<Schema = unknown, Routes = string> extends With
 /** Where the effects of one name go. */
 export type DestinationDefinition<Schema = unknown, Routes = string> =
   | Deliver
-  | OwnDestination<Schema, Routes>
+  | (OwnDestination<Schema, Routes> & { readonly via?: undefined; readonly route?: undefined })
   | (MadeDestination<Schema, Routes> & Without<"Give this option inside via">)
   | (RouteDestination<Routes> & Without<"A route destination does not have this option">);
 

@@ -41,7 +41,7 @@ async function destinationOf(given: DestinationDefinition, setup: Setup): Promis
   const needed = [given, ...(Object.values(given) as unknown[])].map(injectionOf).find(Boolean);
   if (needed !== undefined) throw invalidOption(needsProvider(needed.name, "destination"));
   if (typeof given === "function") return given;
-  const made = "via" in given ? await given.via(setup) : (given as Destination);
+  const made = "via" in given ? await given.via!(setup) : (given as Destination);
   if ("via" in given) refuseNearNames("via: ", made ?? {}, madeMembers);
   const schema = (given as { readonly validate?: StandardSchemaV1 }).validate;
   if (schema === undefined) return made;
