@@ -2,6 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { hasCode, InboxError, invalidOption } from "../../errors.ts";
 import { driverFor } from "../drivers/detect.ts";
 import type { Driver, DriverConnection } from "../drivers/driver.ts";
+import { connectWhenAwake } from "../drivers/wake-up.ts";
 import { lookAt, readInstalled, refuseTooOld, useAdvice, type Place } from "./check-schema.ts";
 import { nameSchema } from "../in-schema.ts";
 import { alteredBy, missingTables, missingUpgrades, newFunctions, noteVersions } from "./changes.ts";
@@ -21,7 +22,7 @@ export interface MigrateOptions {
   readonly schema?: string | undefined;
   /** A role that may use the tables afterwards, but not change them. It gets the same privileges on tables that later releases add. */
   readonly role?: string | undefined;
-  /** How long to wait for a connection, in milliseconds. Default 10,000. */
+  /** How long to wait for a connection, in milliseconds. Default 60,000, so that a suspended database can wake up. */
   readonly connectTimeoutMs?: number | undefined;
   /** Called before each stage of the upgrade from schema version 13, which can take minutes. */
   readonly onProgress?: ((doing: string) => void) | undefined;
@@ -88,7 +89,7 @@ async function migrateOnce(
   const name = options.schema ?? "inbox";
   const schema = quoteSchema(name);
   const grants = options.role === undefined ? undefined : grantRights(schema, options.role);
-  const connection = await driver.connect(options.connectTimeoutMs ?? 10_000);
+  const connection = await connectWhenAwake(driver, options.connectTimeoutMs);
   let advice = "";
   try {
     // Whatever the role's default is: what is read under the lock must be what is committed by then.
