@@ -204,11 +204,3 @@ function checkMs(id: unknown, field: string, value: number | undefined): void {
 
 const invalid = (id: unknown, why: string, what = "sent"): InboxError =>
   new InboxError("invalid-effect", `The effect ${showValue(id)} cannot be ${what}. ${why}`);
-
-/** The error for a request whose id is taken. */
-export const effectConflict = (effect: NewEffect | undefined): InboxError =>
-  new InboxError(
-    "effect-conflict",
-    `The effect ${showValue(effect?.id)} to ${showValue(effect?.destination)} was cancelled, or was asked for before with another payload. ` +
-      "Use another id for another effect.",
-  );
