@@ -47,6 +47,10 @@ test("the manual's table has the limits of the code", () => {
     "decompressed AS4 parts": figureIn("message/formats/as4.ts", /maxPayloadBytes = ([\w *]+)/),
     "messages in one delivery": limits.maxMessagesPerDelivery,
     "an id or a type": limits.maxIdBytes,
+    "producers with a destination of one name": figureIn(
+      "store/schema/functions/effects/own_slots.sql",
+      /More than (\d+) producers/,
+    ),
     "a producer": limits.maxProducerBytes,
     "a tenant": limits.maxTenantBytes,
     "a message's key": limits.maxKeyBytes,
