@@ -36,8 +36,7 @@ export async function tenantPage(visit: Visit): Promise<Page> {
     parts.push(await destinationPart(visit, { tenant, destination }, kept.has(destination)));
   const waiting = await admin.listWaiting({ tenant, limit });
   const entries = await admin.listQuarantine({ tenant, limit });
-  const turns: Part[] = [];
-  for (const row of waiting) turns.push(await nextAttempt(visit, row));
+  const turns = await Array.fromAsync(waiting, (row) => nextAttempt(visit, row));
   return {
     title: `Tenant ${short(tenant, 60)}`,
     body: html`<div class="title"><p class="dim">Tenant</p><h1>${short(tenant, 200)}</h1><p><a href="${link(visit, "history", { tenant })}">The history of its messages</a></p></div>

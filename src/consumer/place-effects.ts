@@ -35,13 +35,11 @@ export function placeEffects(definition: ConsumerDefinition): PlaceEffects {
     // No relay would look in a schema outside the pattern.
     if (typeof schema === "function" && !found.has(own) && !(await hasSchema(tx, own, schemas)))
       throw noSchema(effect, own);
-    if (!found.has(own))
-      found.set(own, {
-        name: { consumer: name },
-        store: { schema: own, sealer },
-        settings: { formerConsumer },
-      });
-    return found.get(own)!;
+    return found.getOrInsertComputed(own, () => ({
+      name: { consumer: name },
+      store: { schema: own, sealer },
+      settings: { formerConsumer },
+    }));
   }
 
   /** An effect may be cancelled before any process of the consumer has connected. */
@@ -61,11 +59,7 @@ export function placeEffects(definition: ConsumerDefinition): PlaceEffects {
     const handler = runningHandler() as Partial<RunningHandler> | undefined;
     await handler?.outbox?.precede(tx, all, caller === "outbox.cancel");
     const groups = new Map<InSchema, Effect[]>();
-    for (const effect of all) {
-      const own = await schemaOf(tx, effect);
-      if (!groups.has(own)) groups.set(own, []);
-      groups.get(own)!.push(effect);
-    }
+    for (const effect of all) groups.getOrInsert(await schemaOf(tx, effect), []).push(effect);
     // Otherwise a tenant's effect with the same id would count as this effect.
     if (caller === "outbox.send" && all.some(({ tenant }) => tenant === ""))
       await tx.query(markAsDeclared.text, []);

@@ -4,16 +4,11 @@ export type Share = <Part>(name: string, make: () => Part) => Part;
 /** Makes the share of one consumer. */
 export function createShare(): Share {
   const parts = new Map<string, unknown>();
-  return <Part>(name: string, make: () => Part): Part => {
-    if (!parts.has(name)) parts.set(name, make());
-    return parts.get(name) as Part;
-  };
+  return <Part>(name: string, make: () => Part): Part => parts.getOrInsertComputed(name, make) as Part;
 }
 
 /** Returns the parts that the routes have together only during one call, or `share` itself without a call. */
 export function shareWithin(share: Share, call: object | undefined): Share {
   if (call === undefined) return share;
-  const ofCalls = share("calls", () => new WeakMap<object, Share>());
-  if (!ofCalls.has(call)) ofCalls.set(call, createShare());
-  return ofCalls.get(call)!;
+  return share("calls", () => new WeakMap<object, Share>()).getOrInsertComputed(call, createShare);
 }

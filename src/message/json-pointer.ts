@@ -34,11 +34,8 @@ export function pointerTree(pointers: readonly string[], option: string): Pointe
   const root: PointerTree = { children: new Map(), leftOut: false };
   pointers.forEach((pointer, index) => {
     let node = root;
-    for (const token of parsePointer(pointer, `${option}[${index}]`)) {
-      let child = node.children.get(token);
-      if (child === undefined) node.children.set(token, (child = { children: new Map(), leftOut: false }));
-      node = child;
-    }
+    for (const token of parsePointer(pointer, `${option}[${index}]`))
+      node = node.children.getOrInsert(token, { children: new Map(), leftOut: false });
     node.leftOut = true;
   });
   return root;

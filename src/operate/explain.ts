@@ -165,13 +165,11 @@ export async function explain(
     if (stored.id !== id || stored.producer !== producer)
       return explain(store, { ...request, ...stored }, redaction);
   }
-  const shown: Explanation[] = [];
-  for (const one of all) {
+  return Array.fromAsync(all, async (one) => {
     const causedBy =
       one.destination === undefined || one.state === "unknown" ? [] : await effectCauses(store, one);
-    shown.push({ ...(await withContent(store, redaction, one)), ...(causedBy.length > 0 && { causedBy }) });
-  }
-  return shown;
+    return { ...(await withContent(store, redaction, one)), ...(causedBy.length > 0 && { causedBy }) };
+  });
 }
 
 /** The effect that its receiver knows by this id. It reads by indexes. */

@@ -76,9 +76,7 @@ export class PollPace {
           const at = aboard.push(this.#take(rider)) - 1;
           rider.answer(answers.then((all) => all[at]));
         }
-        const all: unknown[] = [];
-        for (const { work } of aboard) all.push(await work(connection));
-        return all;
+        return Array.fromAsync(aboard, ({ work }) => work(connection));
       });
       answers.catch(reject);
     });

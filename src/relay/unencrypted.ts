@@ -17,8 +17,7 @@ export function warnOfUnencrypted(
   effects: readonly TakenMessage[],
 ): void {
   if (!sealer.seals) return;
-  const state = known.get(sealer) ?? { keysSince: 0, hasWarned: false };
-  known.set(sealer, state);
+  const state = known.getOrInsert(sealer, { keysSince: 0, hasWarned: false });
   const now = performance.now();
   for (const { id, producer, source, waitedMs, lacksEncryption } of effects) {
     if (state.hasWarned || source === resendSource) continue;

@@ -151,10 +151,8 @@ export async function createResealer(keys: PayloadKeys): Promise<Resealer> {
   if (Buffer.compare(key, await keyOf(keys, id)) !== 0)
     throw missing(`payloadKeys.current and payloadKeys.byId return different keys for ${showValue(id)}.`);
   const fetched = new Map<string, Promise<Uint8Array>>();
-  function oldKey(keyId: string): Promise<Uint8Array> {
-    if (!fetched.has(keyId)) fetched.set(keyId, keyOf(keys, keyId));
-    return fetched.get(keyId)!;
-  }
+  const oldKey = (keyId: string): Promise<Uint8Array> =>
+    fetched.getOrInsertComputed(keyId, () => keyOf(keys, keyId));
   return {
     keyId: id,
     has: (keyId) => oldKey(keyId).then(Boolean, () => false),

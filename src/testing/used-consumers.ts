@@ -41,8 +41,7 @@ export class UsedConsumers {
     given: Consumer<Name, Effects>,
   ): Promise<Consumer<Name, Effects>> {
     checkDeclared(given);
-    if (!this.#asked.has(given)) this.#asked.set(given, this.#add(given));
-    return this.#asked.get(given)!;
+    return this.#asked.getOrInsertComputed(given, () => this.#add(given));
   }
 
   async #add(given: Consumer): Promise<Consumer> {

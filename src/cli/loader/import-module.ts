@@ -18,14 +18,11 @@ const modules = new Map<string, Promise<Exports>>();
 export async function importModule(path: string): Promise<Exports> {
   if (!existsSync(path)) throw new UsageError(`There is no file ${path}.`);
   const file = realpathSync(path);
-  if (!modules.has(file))
-    modules.set(
-      file,
-      load(file).then(exportsOf, (error: unknown) => {
-        throw withConditionsNamed(file, error);
-      }),
-    );
-  return modules.get(file)!;
+  return modules.getOrInsertComputed(file, () =>
+    load(file).then(exportsOf, (error: unknown) => {
+      throw withConditionsNamed(file, error);
+    }),
+  );
 }
 
 async function load(file: string): Promise<unknown> {

@@ -24,8 +24,7 @@ const dueOf = new WeakMap<object, Map<string, number>>();
 
 /** Whether a record is due now. The first is due after `firstMs`. */
 function isDue({ name }: LaneContext, id: string, firstMs: number): boolean {
-  const due = dueOf.get(name) ?? new Map<string, number>();
-  dueOf.set(name, due);
+  const due = dueOf.getOrInsertComputed(name, () => new Map());
   const now = performance.now();
   for (const [old, at] of due) {
     if (due.size < mostRemembered && now < at + 2 * lastsMs) break;

@@ -84,9 +84,7 @@ export async function quarantineWhole(
   whole: RejectedMessage,
 ): Promise<Processed> {
   const { wholes } = context;
-  let keeping = wholes.get(whole);
-  if (keeping === undefined) wholes.set(whole, (keeping = keepReceived(context, whole, item.source)));
-  const kept = await keeping;
+  const kept = await wholes.getOrInsertComputed(whole, () => keepReceived(context, whole, item.source));
   if (kept.settle === "retry") wholes.delete(whole);
   return kept.settle === "ack" ? { ...kept, outcome: "conflict" } : kept;
 }

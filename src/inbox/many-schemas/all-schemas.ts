@@ -305,8 +305,6 @@ export class AllSchemas implements Worker {
   }
 
   #of(schema: string): OneSchema {
-    const one = this.#schemas.get(schema) ?? new OneSchema(this.#shared, schema);
-    this.#schemas.set(schema, one);
-    return one;
+    return this.#schemas.getOrInsertComputed(schema, () => new OneSchema(this.#shared, schema));
   }
 }

@@ -86,15 +86,12 @@ export class RouteWatch {
   }
 
   notesOf({ schema }: StoreCore, consumer: string): RouteNotes {
-    const name = `${schema}\0${consumer}`;
-    if (!this.#notes.has(name))
-      this.#notes.set(name, {
-        applied: new Sample(20),
-        copies: new Sample(100),
-        isReported: false,
-        looksLeft: 0,
-      });
-    return this.#notes.get(name)!;
+    return this.#notes.getOrInsertComputed(`${schema}\0${consumer}`, () => ({
+      applied: new Sample(20),
+      copies: new Sample(100),
+      isReported: false,
+      looksLeft: 0,
+    }));
   }
 
   /** A route has made its receiver. See `RouteReport`. */

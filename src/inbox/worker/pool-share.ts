@@ -34,9 +34,7 @@ export class PoolShare {
     this.#driver = driver;
     this.#least = lanes;
     this.#most = mostLanes;
-    const pool = driver.pool ?? driver;
-    this.#shares = sharesOfPools.get(pool) ?? new Set();
-    sharesOfPools.set(pool, this.#shares);
+    this.#shares = sharesOfPools.getOrInsert(driver.pool ?? driver, new Set());
   }
 
   /** Makes other runs leave room for this one, until the returned function is called. */

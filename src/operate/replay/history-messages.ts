@@ -86,11 +86,10 @@ export async function* historyMessages(
       names.map((name) => identityDigest(name, { ...row, id: row.messageId })),
     );
     const all = await historyOfMessages(store, digests);
-    const group: KeptMessage[] = [];
-    for (const [at, entry] of entries.entries()) {
+    const group = await Array.fromAsync(entries, (entry, at) => {
       const namesakes = all.filter(({ row }) => hasSameId(row, entry.row) && row.cursor !== entry.row.cursor);
-      group.push(await restore(history, entry, { namesakes, record: records[at] }));
-    }
+      return restore(history, entry, { namesakes, record: records[at] });
+    });
     // What `home` has ignored under the consumer's own name may be of any tenant.
     yield group.filter(
       ({ row, message }) =>

@@ -88,10 +88,8 @@ const tables: readonly ScannedTable[] = [
  */
 export async function leftovers(store: StoreCore): Promise<readonly CleanupJob[]> {
   const before = await onlyValue<string>(query(store, cutSql));
-  const jobs: CleanupJob[] = [];
-  for (const table of tables) jobs.push(await oldStretches(store, table, before));
   return [
-    ...jobs,
+    ...(await Array.fromAsync(tables, (table) => oldStretches(store, table, before))),
     {
       ranges: [{ from: 0, to: 1 }],
       async delete(connection) {

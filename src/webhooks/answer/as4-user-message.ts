@@ -17,8 +17,7 @@ export function copyUserMessage(envelope: string): string {
     if (uri === "") return local;
     if (uri === eb) return `eb:${local}`;
     if (uri === xml) return `xml:${local}`;
-    if (!prefixes.has(uri)) prefixes.set(uri, `n${prefixes.size}`);
-    return `${prefixes.get(uri)!}:${local}`;
+    return `${prefixes.getOrInsert(uri, `n${prefixes.size}`)}:${local}`;
   };
   const attributesOf = (tag: SaxesTagNS): string =>
     Object.values(tag.attributes)
