@@ -1,4 +1,4 @@
-import { hasCode, ignore } from "../../errors.ts";
+import { hasCode } from "../../errors.ts";
 import type { Intake } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { CursorReader, IfWanted, PartitionCursor } from "./cursor-reader.ts";
@@ -28,8 +28,7 @@ export class CursorPartitions {
   // Taking a partition can take long. Meanwhile, the group may give it to another member, and must not lose it to this one.
   readonly #wanted = new Map<string, Assignment>();
   readonly #taking = new Set<Promise<unknown>>();
-  readonly #session: Promise<KafkaSession>;
-  #opened: (session: KafkaSession) => void = ignore;
+  readonly #session = Promise.withResolvers<KafkaSession>();
   readonly #waiting: Waiting[] = [];
   #passing = false;
   #timer: NodeJS.Timeout | undefined;
@@ -38,7 +37,6 @@ export class CursorPartitions {
   constructor(reader: CursorReader, intake: Intake) {
     this.reader = reader;
     this.#intake = intake;
-    this.#session = new Promise((resolve) => (this.#opened = resolve));
   }
 
   /** Rejects if the topics cannot be read by cursors. */
@@ -52,7 +50,7 @@ export class CursorPartitions {
       this.#stopped = true;
       throw error;
     } finally {
-      this.#opened(session);
+      this.#session.resolve(session);
     }
   }
 
@@ -92,7 +90,7 @@ export class CursorPartitions {
 
   /** The offsets of a partition went back from `next` to those of this record: ends the source. */
   async wentBack(cursor: PartitionCursor, record: KafkaRecord, next: bigint): Promise<void> {
-    const session = await this.#session;
+    const session = await this.#session.promise;
     const error = await this.reader
       .wentBack(session, cursor, record, next)
       .catch((failure: unknown) => failure as Error);
@@ -139,7 +137,7 @@ export class CursorPartitions {
     isWanted: () => boolean,
     action: (session: KafkaSession) => Promise<Result>,
   ): Promise<Result | undefined> {
-    const session = await this.#session;
+    const session = await this.#session.promise;
     while (isWanted()) {
       try {
         return await action(session);

@@ -20,8 +20,7 @@ const maxInHand = 2_000;
  */
 export async function survey(given: Source, consumer: string, visitor: SurveyVisitor): Promise<void> {
   const source = decodingSource(given);
-  let finish: (error?: Error) => void = () => undefined;
-  const finished = new Promise<Error | undefined>((resolve) => (finish = resolve));
+  const { promise: finished, resolve: finish } = Promise.withResolvers<Error | void>();
   let looked: Promise<void> = Promise.resolve();
   let failed: unknown;
 
