@@ -33,7 +33,7 @@ export interface PartInfo {
   readonly properties: readonly TypedName[];
 }
 
-const eb = "http://docs.oasis-open.org/ebxml-msg/ebms/v3.0/ns/core/200704/";
+export const eb = "http://docs.oasis-open.org/ebxml-msg/ebms/v3.0/ns/core/200704/";
 const soaps = ["http://www.w3.org/2003/05/soap-envelope", "http://schemas.xmlsoap.org/soap/envelope/"];
 const xmlEncryption = "http://www.w3.org/2001/04/xmlenc#";
 const maxDepth = 200;

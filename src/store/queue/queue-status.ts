@@ -46,13 +46,13 @@ export const isUnattended = ({ workers, calledEveryMs }: QueueStatus): boolean =
   workers === 0 && calledEveryMs === undefined;
 
 /** The tables in which something waits, with the condition of an index that begins with the queue. */
-const lists = {
+export const waitingLists = {
   ready: "inbox.waiting t where t.state = 'ready'",
   scheduled: "inbox.waiting t where t.state = 'scheduled'",
   behind: "inbox.waiting t where t.state = 'behind'",
   bundled: "inbox.effect_bundle t where true",
-  open: "inbox.quarantine t where t.status = 'open'",
 };
+const lists = { ...waitingLists, open: "inbox.quarantine t where t.status = 'open'" };
 
 /** One probe for each queue, however many rows it has. */
 export const queuesIn = ([name, list]: readonly [string, string]): string => `${name} as (

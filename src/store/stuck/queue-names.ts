@@ -1,14 +1,8 @@
 import { queryByIndex, type StoreCore } from "../connection.ts";
-import { queuesIn } from "../queue/queue-status.ts";
+import { queuesIn, waitingLists } from "../queue/queue-status.ts";
 
 /** Each with the condition of an index that begins with the queue. */
-const lists = {
-  ready: "inbox.waiting t where t.state = 'ready'",
-  scheduled: "inbox.waiting t where t.state = 'scheduled'",
-  behind: "inbox.waiting t where t.state = 'behind'",
-  bundled: "inbox.effect_bundle t where true",
-  awaited: "inbox.attempt t where t.awaited is not null",
-};
+const lists = { ...waitingLists, awaited: "inbox.attempt t where t.awaited is not null" };
 
 const namesSql = `
 with recursive ${Object.entries(lists).map(queuesIn).join(", ")}

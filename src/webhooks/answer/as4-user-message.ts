@@ -1,7 +1,6 @@
 import type { SaxesTagNS } from "saxes";
-import { createEnvelopeParser } from "../../message/formats/as4-envelope.ts";
+import { createEnvelopeParser, eb } from "../../message/formats/as4-envelope.ts";
 
-const eb = "http://docs.oasis-open.org/ebxml-msg/ebms/v3.0/ns/core/200704/";
 const xmlns = "http://www.w3.org/2000/xmlns/";
 const xml = "http://www.w3.org/XML/1998/namespace";
 
