@@ -25,7 +25,8 @@ export const answerWithin = <T>(
     return Promise.reject(new Error(`The broker did not answer within ${ms} ms: ${what}.`));
   });
 
-function race<T>(
+/** Settles as the promise does, or as `otherwise` does after `ms` milliseconds. */
+export function race<T>(
   promise: Promise<T>,
   { ms, ref }: { readonly ms: number; readonly ref: boolean },
   otherwise: () => T | Promise<T>,

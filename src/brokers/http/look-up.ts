@@ -5,6 +5,7 @@ import { isAgain, refused, type Answer } from "../../relay/answer.ts";
 import { namedByTenant, type Effect } from "../../relay/effect.ts";
 import { answerOfError } from "../../relay/failure.ts";
 import { isThenable } from "../../util/is-thenable.ts";
+import { race } from "../../util/within.ts";
 
 /** Resolves with what `find` has found, or else with the answer for the relay. No request was made then, so nothing can have arrived. */
 export async function lookUp<Found>(
@@ -12,22 +13,15 @@ export async function lookUp<Found>(
   withinMs: number,
   option: string,
 ): Promise<Found | Answer> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_resolve, reject) => {
-    const text = `The function for ${option} did not answer in ${withinMs} ms.`;
-    timer = setTimeout(
-      () => reject(Object.assign(new Error(text), { name: "TimeoutError" })),
-      withinMs,
-    ).unref();
-  });
   try {
-    return await Promise.race([find(), late]);
+    return await race(find(), { ms: withinMs, ref: false }, () => {
+      const text = `The function for ${option} did not answer in ${withinMs} ms.`;
+      return Promise.reject(Object.assign(new Error(text), { name: "TimeoutError" }));
+    });
   } catch (error) {
     if (error instanceof InboxError && !error.retryable) return refused(error);
     const answer = answerOfError(error);
     return isAgain(answer) ? { ...answer, ambiguous: false } : answer;
-  } finally {
-    clearTimeout(timer);
   }
 }
 
