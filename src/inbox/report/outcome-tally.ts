@@ -76,8 +76,7 @@ export class OutcomeTally {
     let counts = this.#producers.get(producer);
     if (counts === undefined) {
       const name = this.#producers.size < maxProducers ? producer : "other";
-      counts = this.#producers.get(name) ?? new Map<Counted, number>();
-      this.#producers.set(name, counts);
+      counts = this.#producers.getOrInsertComputed(name, () => new Map<Counted, number>());
     }
     counts.set(outcome, (counts.get(outcome) ?? 0) + messages);
   }

@@ -1,4 +1,3 @@
-import { ignore } from "../../errors.ts";
 import { ensureRequestState } from "./request-state.ts";
 import type { Received } from "../../message/message.ts";
 import type { CrashGuard } from "../../queue/crash-guard.ts";
@@ -17,8 +16,7 @@ export class WebhooksInHand {
   guard: CrashGuard | undefined;
   readonly spare: SpareConnection = new SpareConnection();
   readonly #requests = new Set<object>();
-  #onEmpty: () => void = ignore;
-  #empty: Promise<void> | undefined;
+  #empty: PromiseWithResolvers<void> | undefined;
 
   /** How many connections of a pool they need. Most drivers store a webhook through a connection beside the pool. */
   connectionsIn({ beside }: Driver): number {
@@ -32,8 +30,8 @@ export class WebhooksInHand {
     this.#requests.add(request);
     return () => {
       if (!this.#requests.delete(request) || this.#requests.size > 0) return;
+      this.#empty?.resolve();
       this.#empty = undefined;
-      this.#onEmpty();
     };
   }
 
@@ -45,8 +43,8 @@ export class WebhooksInHand {
   async finish({ endStalled }: Driver, longestMs: number): Promise<number> {
     const endAt = performance.now() + longestMs;
     while (this.#requests.size > 0 && performance.now() < endAt) {
-      this.#empty ??= new Promise((resolve) => (this.#onEmpty = resolve));
-      if (!(await within(this.#empty, lookEveryMs))) await endStalled?.();
+      this.#empty ??= Promise.withResolvers();
+      if (!(await within(this.#empty.promise, lookEveryMs))) await endStalled?.();
     }
     const left = this.#requests.size;
     this.#requests.clear();
