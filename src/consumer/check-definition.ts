@@ -104,8 +104,10 @@ function refuseOptionsIn(handler: object): void {
   if (Object.getPrototypeOf(handler) !== Object.prototype) return;
   for (const [name, value] of Object.entries(handler)) {
     const option = nearName(name, { ...consumerRules, ...routeRules });
-    if (option !== undefined && value !== undefined && typeof value !== "function")
-      throw invalidOption(`There is no option handler.${name}. Give ${option} to the route or the consumer.`);
+    if (option !== undefined && (option === "retry" || /number|string|boolean/.test(typeof value)))
+      throw invalidOption(
+        `There is no option handler.${name}. Give ${option} to the route or the consumer, or rename your own member.`,
+      );
   }
 }
 

@@ -21,7 +21,9 @@ type Holding<Pending> = Pending | { [_: Key]: Pending | { [_: Key]: Pending | { 
 /** Refuses an effect with a promise in its `json`, or with two delays. */
 export type Sound<Then, Time = unknown> = {
   readonly json?: Refusing<Then, Holding<{ then: Then }>, CallableFunction, "Await the promise in this json">;
-} & Refusing<Time, { notBefore: Time }, Date, { delayMs?: "Give either delayMs or notBefore" | undefined }>;
+} & Refusing<Time, { notBefore: Time }, Date, OneDelay>;
+
+type OneDelay = { delayMs?: "Give either delayMs or notBefore" | undefined } | { notBefore?: undefined };
 
 /** Any transaction. It refuses a pool of `pg`, whose `idleCount` tells it from a client. */
 export type NotAPool<Idle> = Refusing<Idle, { idleCount: Idle }, number, "Give a transaction, not a pool">;

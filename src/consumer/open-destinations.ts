@@ -35,7 +35,7 @@ export async function openDestinations(definition: ConsumerDefinition, setup: Se
   return made;
 }
 
-const madeMembers = { ...destinationRules, deliver: 1, deliverBatch: 1, recipientOf: 1, open: 1, close: 1 };
+const madeMembers = { ...destinationRules, deliver: 1, deliverBatch: 1, recipientOf: 1 };
 
 async function destinationOf(given: DestinationDefinition, setup: Setup): Promise<Destinations[string]> {
   const needed = [given, ...(Object.values(given) as unknown[])].map(injectionOf).find(Boolean);

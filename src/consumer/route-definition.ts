@@ -1,4 +1,3 @@
-import type { StandardSchemaV1 } from "@standard-schema/spec";
 import type { ofRoute, ReceiverRoute } from "../webhooks/receiver-route.ts";
 import type { WebhookOptions } from "../webhooks/http-options.ts";
 import type { HttpReceiver } from "../webhooks/receiver.ts";
@@ -32,7 +31,7 @@ export interface ContextOfRoute<Db, Effects extends Addressed> extends Omit<Hand
  * `Data`: a schema, or the type of a sender's event, such as `Stripe.InvoicePaidEvent`.
  */
 export type RouteHandler<Data = unknown, Orm = undefined, Bodies = object> = (
-  message: Message<Data extends StandardSchemaV1 | undefined ? DataOf<Data> : Data>,
+  message: Message<DataOf<Data>>,
   context: RouteContext<Orm, Bodies>,
 ) => unknown;
 

@@ -16,5 +16,9 @@ export interface JsonMessageInput<Json = unknown> extends Omit<MessageInput, "pa
 /** A message that you pass to the inbox: its parts, or what `createMessage` or a source made. */
 export type Given<Json = unknown> = MessageInput | Received | Readonly<JsonMessageInput<Json>>;
 
-/** What the consumer's schema makes of a payload. `unknown` without a schema. */
-export type DataOf<Schema> = Schema extends StandardSchemaV1 ? StandardSchemaV1.InferOutput<Schema> : unknown;
+/** What the consumer's schema makes of a payload. `unknown` without a schema. The type of an event stays as it is. */
+export type DataOf<Schema> = Schema extends StandardSchemaV1
+  ? StandardSchemaV1.InferOutput<Schema>
+  : Schema extends undefined
+    ? unknown
+    : Schema;

@@ -12,6 +12,7 @@ import {
   type Consumer,
   type EffectInput,
   type Route,
+  type RouteDefinition,
   type RouteHandler,
 } from "transactional-inbox";
 import { httpDestination } from "transactional-inbox/relay";
@@ -42,11 +43,20 @@ const mail: RouteHandler<typeof Usage, undefined, typeof destinations> = (_, { o
   outbox.send({ destination: "email", json: { too: "ann" } });
 };
 
+is(<Schema extends z.ZodType>(validate: Schema, handler: RouteHandler<Schema>): RouteDefinition<Schema> => ({
+  validate,
+  handler,
+}));
+
 const webhook = stripe<Stripe.Event>({ secret: "s" });
 const Order = z.discriminatedUnion("type", [
   z.object({ type: z.literal("placed") }),
   z.object({ type: z.literal("paid") }),
 ]);
+declare enum Kind {
+  Paid = "order.paid",
+}
+const Bounce = z.object({ type: z.enum(["bounce", "blocked"]).optional() });
 type Mention = { type: "event_callback"; event: { type: "app_mention" } | { type: "message" } };
 
 defineConsumer({
@@ -95,6 +105,11 @@ defineConsumer({
     },
     // @ts-expect-error -- the union has no such type
     union: { validate: Order, handler: byType({ placed: nothing, payed: nothing }, ignore) },
+    ofEnum: {
+      validate: z.object({ type: z.custom<Kind>() }),
+      handler: byType({ "order.paid": nothing }, ignore),
+    },
+    typeIsDetail: { validate: Bounce, handler: byType({ bounce: nothing, delivered: nothing }, ignore) },
     typeInHeader: { validate: Order, handler: byType({ "order.changed": nothing }, ignore) },
   },
 });
@@ -110,6 +125,8 @@ is<Route>(usage);
 const message = { producer: "app", id: "1" };
 await usage.accept({ ...message, json: { customer: "ann", units: 5 } });
 await usage.accept({ ...message, json: anything });
+await usage.accept({ ...message, json: row });
+await usage.accept({ ...message, json: { eventId: "1", customer: new Date(), units: 5 } });
 await usage.accept({ ...message, payload: "{}" });
 await billing.route("free").accept({ ...message, json: 1 });
 // @ts-expect-error -- the schema takes a number
@@ -160,6 +177,11 @@ defineConsumer({
         outbox.send({ destination: "log", json: { lines: [{ to: find(), count: 1 }] } });
         outbox.send({ destination: "log", json: 1, notBefore: new Date() });
         outbox.send(stored);
+        outbox.send({
+          destination: "log",
+          json: 1,
+          ...(anything ? { notBefore: new Date() } : { delayMs: 5 }),
+        });
         // @ts-expect-error -- an effect has one delay
         outbox.send({ destination: "log", json: 1, delayMs: 1, notBefore: new Date() });
         // @ts-expect-error -- an effect has no such field

@@ -9,6 +9,7 @@ test("refuses an option beside handleBatch, and takes state and helpers", async 
   const { options } = await shop(t);
   const define = (more: object) =>
     defineConsumer({ ...options, routes: { orders: { handler: { handleBatch, ...more } } } });
+  define({ logger: console, orders: new Map() });
   assert.throws(() => define({ lanes: 2 }), /routes\.orders: There is no option handler\.lanes/);
   assert.throws(() => define({ transaction: "own" }), /Give transactions to the route/);
   define({ seen: [], validate: () => true });

@@ -54,6 +54,8 @@ test("refuses options that break their rule, naming field, rule and value", asyn
     ],
     [{ looger: console }, /There is no option looger\. Did you mean logger\?/],
     [{ handlerTimeoutMS: 5 }, /Did you mean handlerTimeoutMs\?/],
+    [{ timeoutMs: 5 }, /Did you mean handlerTimeoutMs\?/],
+    [{ retry: { until: 5 } }, /no option retry\.until\. The options are: .*maxAttempts/],
     [{ retry: { maxAttemps: 5 } }, /There is no option retry\.maxAttemps\. Did you mean maxAttempts\?/],
     [{ fingerprint: { by: "md5" } }, /fingerprint\.by must be/],
     [{ fingerprint: { by: "json", except: ["sentAt"] } }, /fingerprint\.except\[0\]/],

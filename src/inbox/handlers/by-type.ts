@@ -40,7 +40,12 @@ type OfType<Data, Type> = [Extract<Data, { readonly type: Type } | { readonly ev
   ? Data
   : Extract<Data, { readonly type: Type } | { readonly event_type: Type }>;
 
-type Texts<Data, Field> = Data extends object ? Extract<Data[keyof Data & Field], string> : never;
+/** The texts in those of these fields that are required. The template turns the members of an enum into their values. */
+type Texts<Data, Field extends string> = Field extends unknown
+  ? Data extends Record<Field, infer Value>
+    ? `${Extract<Value, string>}`
+    : never
+  : never;
 
 /** The types that events state. Slack has its type inside `event`, and SendGrid as `event`. */
 type TypesIn<Data> =
@@ -123,7 +128,12 @@ export function byType<Schemas, Context = HandlerContext, Data = unknown, Listed
       ? AnyTypeHandler<Context>
       : TypeHandler<Schemas[Type], Context, NoInfer<OfType<Data, Type>>>;
   } & Record<Listed, unknown> &
-    NoInfer<Record<Misspelt<Listed, TypesIn<Data>>, "The route's events do not have this type">> &
+    NoInfer<
+      Record<
+        Misspelt<Listed, TypesIn<Data>>,
+        "No event has this type. If it is right, cast it: ['name' as never]"
+      >
+    > &
     Record<number, AnyTypeHandler<Context>>,
   options: ByTypeOptions<Context>,
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- it must also fit where a handler returns a Response
