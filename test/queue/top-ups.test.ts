@@ -127,6 +127,22 @@ test("a message whose transaction stays open for long is not overtaken by the ne
   assert.deepEqual(idsOf(await take({ slots: "free", done: slots.finished() })), ["b1", "b2"]);
 });
 
+test("an effect that a long transaction replaces is found after its commit", async (t) => {
+  const { take, slots, end, pool, commit, outbox, inputOf, request } = await oneSlot(t);
+  await commit((tx) => outbox.send(tx, inputOf("b1", { delayMs: 3_600_000 })));
+  await commit(async (tx) => {
+    assert.equal(await outbox.replace(tx, inputOf("b1")), "replaced");
+    for (const id of ["a1", "a2", "a3", "a4"]) {
+      await request(id);
+      await pool.query("update slot set next_at = next_at - interval '3 seconds'");
+      const taken = await take({ slots: "free", done: slots.finished() });
+      assert.deepEqual(idsOf(taken), [id]);
+      await end(taken[0]!);
+    }
+  });
+  assert.deepEqual(idsOf(await take({ slots: "free", done: slots.finished() })), ["b1"]);
+});
+
 test("a row that becomes ready again behind the marks is found", async (t) => {
   const { request, take, passAll, pool, store } = await oneSlot(t);
   await request("b1", "a1", "a2", "a3");

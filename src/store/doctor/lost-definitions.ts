@@ -12,8 +12,8 @@ export const functionNames = (): readonly string[] =>
   `accept_from add_producer advance_key ask_for_slots before_horizon cancel_by cancel_expired carry_out
    check_use claim claim_one close_entry copy_name deadlines decide declare_history
    digest_of end_waits finish finish_cancellations first_slot follow_clock follow_logs forget_history
-   former_copy_name hand_of has_more history history_routes hold hold_copies holds_position
-   in_closed is_unclear iso_time keep_effects keep_history keeps_effects leave_to_relay line_of
+   former_copy_name hand_of has_more history history_routes hold hold_copies in_closed
+   is_adding_rows is_unclear iso_time keep_effects keep_history keeps_effects leave_to_relay line_of
    lock_entities lock_to_send lock_unsent look_again look_past marks_can_move meet_copy new_positions
    not_new old_history own_slots park_keys parked_tenant pass_over passed_from position_in
    publish_horizon quarantine_conflicts quarantine_effects raise_mark raise_sequence raise_sequences rate_room ration

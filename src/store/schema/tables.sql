@@ -256,7 +256,7 @@ create table inbox.slot (
   -- The same for scheduled messages and parked keys.
   due_from          timestamptz not null default '-infinity',
   -- With next_due: the next marks, noted at next_at. They replace ready_from and due_from once every transaction below next_xmax
-  -- has ended, so nothing can be committed behind a mark. After two seconds, only transactions that hold a position count.
+  -- has ended, so nothing can be committed behind a mark. After two seconds, only those of is_adding_rows count.
   next_ready        bigint not null default 0,
   next_due          timestamptz not null default '-infinity',
   next_at           timestamptz,

@@ -73,7 +73,7 @@ export const topUpOperations: Operations = {
     const awaits = await awaitsSlot(store, "topped", ["refunds"]);
     for (const one of taken) orders.slots.done(one);
     await orders.take({ maxMessages: 0, served: ["orders"], done: orders.slots.finished() });
-    const { rows: asked } = await pool.query<{ holds: boolean }>("select holds_position('3') as holds");
+    const { rows: asked } = await pool.query<{ holds: boolean }>("select is_adding_rows('3') as holds");
     return [taken.map(({ id }) => id), awaits, asked];
   },
 };

@@ -29,7 +29,7 @@ begin
   if not settled and (select w.position < held.next_passed from inbox.waiting w
                        where w.queue = queue_name and w.state = 'ready' and (w.slot, w.position) >= (slot_number, rest) and w.slot <= slot_number
                        order by w.slot, w.position offset 200 limit 1) then
-    settled := not inbox.holds_position(held.next_passed_xmax);
+    settled := not inbox.is_adding_rows(held.next_passed_xmax);
   end if;
   -- After that, because one of those transactions may have just committed a bundle, whose effects are not rows yet.
   select b.position into bundle from inbox.effect_bundle b where b.queue = queue_name order by b.position limit 1;

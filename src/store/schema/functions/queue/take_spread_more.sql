@@ -172,7 +172,7 @@ begin
       -- Before the search: what was committed behind the next marks is visible by now, or is in a bundle.
       settled := coalesce(pg_snapshot_xmin(pg_current_snapshot()) >= held.next_xmax, true);
       if not settled and held.next_at < started - interval '2 seconds' then
-        settled := not inbox.holds_position(held.next_xmax);
+        settled := not inbox.is_adding_rows(held.next_xmax);
         held.next_at := started;
       end if;
       select b.position into bundle from inbox.effect_bundle b where b.queue = queue_name order by b.position limit 1;
