@@ -117,7 +117,9 @@ function refuseFailure(message: MessageInput, answer: Answer): void {
 }
 
 function failure({ id }: MessageInput, { error = "it was never acknowledged" }: Answer): HandlerFailed {
-  const hint = /(?:relation|type|function) .* does not exist/.test(error) ? " Create it in prepare." : "";
+  const hint = /(?:relation|type|function) .* does not exist/.test(error)
+    ? " Create it in prepare, through the pool or the URL that prepare gets."
+    : "";
   return new HandlerFailed(
     `The handler fails for the message ${showValue(id)}: ${error.replace(/\.?$/, ".")}${hint}`,
   );

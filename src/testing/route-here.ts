@@ -102,8 +102,14 @@ export function routeHere({
 
   return {
     async prepare(url) {
+      // `prepare` may write through a global client, so one that leads elsewhere is refused first. Other errors may only lack the tables.
+      const tried = await open(url).catch((error: unknown) => {
+        if (hasCode(error, "invalid-option")) throw error;
+      });
+      await tried?.close();
       const pool = await openPool(url);
       try {
+        await pool.query(endOthersSql);
         await migrate(pool);
         await prepare?.(pool, url);
       } finally {
@@ -128,6 +134,10 @@ export function routeHere({
     partsIn: (message) => partsFound(parts, message),
   };
 }
+
+/** A database with a session cannot be copied, and an ORM may have kept one. */
+const endOthersSql =
+  "select pg_terminate_backend(pid) from pg_stat_activity where datname = current_database() and usename = current_user and pid <> pg_backend_pid()";
 
 const silent = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 

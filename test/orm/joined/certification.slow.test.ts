@@ -10,12 +10,16 @@ import { clients, type Application } from "./clients.ts";
 const prepare = (db: pg.Pool) => db.query("create table orders (id text)");
 
 /** Returns a function that runs the case whose name has these words. */
-async function casesOf({ pool, orm }: Application, handler: MessageHandler) {
+async function casesOf(
+  { pool, orm }: Application,
+  handler: MessageHandler,
+  seed: (db: pg.Pool) => Promise<unknown> = prepare,
+) {
   const own = pool instanceof pg.Pool ? (url: string) => new pg.Pool({ connectionString: url }) : pool;
   const cases = certification({
     consumer: defineConsumer({ name: "shop", pool: own, orm: () => orm, routes: { orders: { handler } } }),
     route: "orders",
-    prepare,
+    prepare: seed,
     messages: ["a", "b"].map((id) => ({ id, payload: {} })),
     url: await testUrl(),
   });
@@ -65,11 +69,15 @@ for (const [name, words, problem] of [
   });
 
 for (const name of ["Prisma 7", "Knex", "postgres.js"])
-  test(`a joined ${name} on the application's own database is refused before its handler runs`, async (t) => {
+  test(`a joined ${name} on the application's own database is refused before prepare or its handler runs`, async (t) => {
     const application = await clients[name]!({ url: await testUrl(), schema: "public", join: joined });
     onTestEnd(t, async () => void (await application.close()));
     let calls = 0;
-    const run = await casesOf(application, () => void calls++);
+    const run = await casesOf(
+      application,
+      () => void calls++,
+      async () => void calls++,
+    );
     await assert.rejects(run("before the commit"), /could change your own\. Give its client kit\.url/);
     assert.equal(calls, 0);
   });
