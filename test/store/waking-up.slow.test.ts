@@ -81,6 +81,13 @@ describe("a database that is waking up", { concurrency: true }, () => {
     assert.deepEqual((await migrate(pgPool(t, url))).applied, []);
   });
 
+  test("a command gives up after that minute, and does not wait again", async (t) => {
+    const env = { DATABASE_URL: await asleep(t, (await shop(t)).url, 61_500, refuseWith("57P03")) };
+    const { code, stderr } = await runInbox(["status"], { env });
+    assert.equal(code, 1);
+    assert.match(stderr, /not ready within 60000 ms/);
+  });
+
   test("a wrong password is not tried again", async (t) => {
     const url = await asleep(t, (await shop(t)).url, 1_000, refuseWith("28P01"));
     await assert.rejects(migrate(pgPool(t, url)), /Could not connect/);

@@ -4,7 +4,7 @@ import type * as Pg from "pg";
 import type { ConsumerChanges } from "../../consumer/definition.ts";
 import type { OpenConsumer } from "../../consumer/open-consumer.ts";
 import { driverFor } from "../../store/drivers/detect.ts";
-import { connectWhenAwake, mayBeWakingUp } from "../../store/drivers/wake-up.ts";
+import { connectWhenAwake } from "../../store/drivers/wake-up.ts";
 import { importPackage } from "../../util/import-package.ts";
 import { joinLocalPostgres } from "../../testing/local-postgres/local-postgres.ts";
 import { hasData } from "../../testing/local-postgres/server.ts";
@@ -56,11 +56,15 @@ export async function openDatabase(io: Io, options: OpenOptions): Promise<Databa
 
 /** Waits for a database that is waking up, and rejects if it does not. Leaves any other error for the command to meet and explain. */
 export async function wakeDatabase(io: Io, pool: unknown): Promise<void> {
-  const notice = setTimeout(() => io.say("Waiting up to a minute for the database to answer."), 10_000);
+  let hasWaited = false;
+  const notice = setTimeout(() => {
+    hasWaited = true;
+    io.say("Waiting up to a minute for the database to answer.");
+  }, 10_000);
   try {
     (await connectWhenAwake(driverFor(pool))).release();
   } catch (error) {
-    if (mayBeWakingUp(error)) throw error;
+    if (hasWaited) throw error;
   } finally {
     clearTimeout(notice);
   }

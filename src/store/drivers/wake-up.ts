@@ -7,7 +7,7 @@ import { hasWaitedInVain } from "./pool-busy.ts";
 const pauseMs = 250;
 
 /** A database that wakes up keeps a new connection waiting, or answers that it is starting up. */
-export const mayBeWakingUp = (error: unknown): boolean => hasWaitedInVain(error) || hasCode(error, "57P03");
+const mayBeWakingUp = (error: unknown): boolean => hasWaitedInVain(error) || hasCode(error, "57P03");
 
 /**
  * Takes the first connection of a start, a migration or a command. A suspended serverless database can need half a minute to wake up, so
