@@ -70,7 +70,9 @@ function patternOf(forms: readonly string[], other: (character: string) => strin
     return at > 0 && `'"+:?`.includes(part) ? `[?\\\\${part}]?${literal}` : literal;
   };
   return new RegExp(
-    [...new Set(forms)].map((form) => form.replace(/ +|'+|"+|\++|:+|\?+|[^]/gu, partOf)).join("|"),
+    [...new Set(forms)]
+      .map((form) => form.replace(/ +(?:\++ +){2,}| +|'+|"+|\++|:+|\?+|[^]/gu, partOf))
+      .join("|"),
     "iu",
   );
 }

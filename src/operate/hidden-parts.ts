@@ -80,6 +80,7 @@ const nameOf = ({ pointer }: Part): string => pointer.replace(/(\/\d+)+$/, "").r
 export function putBack(root: PointerTree, edited: string, original: string, version: string): string {
   const values = new Map<string, string>();
   hide(original, root, (part) => (values.set(placeholder(version, part), part.text), ""));
+  if (values.size === 0 && !edited.includes("***")) return edited;
   let hiddenNow = 0;
   if (hide(edited, root, () => String(hiddenNow++)) === undefined) {
     const hasMarks = anyPlaceholder.test(edited) && !anyPlaceholder.test(original);
@@ -91,7 +92,9 @@ export function putBack(root: PointerTree, edited: string, original: string, ver
   const [shown, hidden, namesWithStars] = [new Set<string>(), new Set<string>(), new Set<string>()];
   mapValues({ pointer: "", text: original, trees: [root] }, (value, part) => {
     if (before.set(part.pointer, value).size > maxJsonMembers)
-      throw refusal(`The payload has over ${maxJsonMembers} values, so placeholders cannot be checked.`);
+      throw refusal(
+        `The payload has over ${maxJsonMembers} values, so its placeholders need a larger heap (--max-old-space-size).`,
+      );
     (isHidden(part) ? hidden : shown).add(value);
     if (value === "***" && !isHidden(part)) namesWithStars.add(nameOf(part));
     return "";

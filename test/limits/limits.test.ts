@@ -9,6 +9,9 @@ import { as4 } from "../../src/edi.ts";
 import { defineConsumer, quarantine, sent } from "../../src/index.ts";
 import * as limits from "../../src/message/limits.ts";
 import { textSearch } from "../../src/message/text-search.ts";
+import { pointerTree } from "../../src/message/json-pointer.ts";
+import { putBack } from "../../src/operate/hidden-parts.ts";
+import { maxJsonMembers } from "../../src/util/json-limits.ts";
 import { maxDiffBytes } from "../../src/operate/payload-diff.ts";
 import { checkEffect } from "../../src/outbox/check-effect.ts";
 import type { EffectInput } from "../../src/outbox/effect.ts";
@@ -51,6 +54,8 @@ test("the manual's table has the limits of the code", () => {
       "store/schema/functions/effects/own_slots.sql",
       /More than (\d+) producers/,
     ),
+    "`reconcile`: a record": figureIn("operate/reconcile/sent-table.ts", /maxRecordBytes = ([\w *]+)/),
+    "`reconcile`: a JSON array": figureIn("operate/reconcile/file-records.ts", /maxArrayBytes = ([\w *]+)/),
     "a producer": limits.maxProducerBytes,
     "a tenant": limits.maxTenantBytes,
     "a message's key": limits.maxKeyBytes,
@@ -163,4 +168,15 @@ test("a route holds one large AS4 request in memory at a time, and a small one d
     (await Promise.all(large)).map((one) => one.status),
     [200, 200],
   );
+});
+
+test("a search that alternates spaces and plus signs ends, and finds its text", () => {
+  const text = `a${" +".repeat(20)} z`;
+  assert.equal(textSearch(text)({ payload: `a${"+".repeat(200)}` }), "absent");
+  assert.equal(textSearch(text)({ payload: JSON.stringify({ text }) }), "found");
+});
+
+test("a repair without hidden values takes a payload with more values than placeholders can be checked for", () => {
+  const edited = JSON.stringify(Array.from({ length: 3 }, () => Array<number>(maxJsonMembers / 2).fill(1)));
+  assert.equal(putBack(pointerTree([], "redact"), edited, edited, ""), edited);
 });

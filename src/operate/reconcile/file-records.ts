@@ -84,7 +84,7 @@ async function* arrayRecords(file: OpenFile, columns: SentColumns): AsyncGenerat
   const text = decodeUtf8(await buffer(textChunks(file)));
   if (text === undefined) throw refusal("It is not valid UTF-8.");
   const error = jsonSyntaxError(text);
-  if (error !== undefined) throw refusal(`It is not a valid JSON array: ${error}.`);
+  if (error !== undefined) throw refusal(`It cannot be read as a JSON array: ${error}.`);
   for (const [at, item] of (JSON.parse(withoutByteOrderMark(text)) as unknown[]).entries())
     yield {
       place: `item ${at + 1}`,

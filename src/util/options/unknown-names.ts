@@ -44,7 +44,7 @@ function advice(name: string, known: object): string {
   const place = Object.hasOwn(known, "tenantFrom") ? tenantPlaces.get(name) : undefined;
   if (place !== undefined) return `Did you mean tenantFrom: { ${place} }? ${changesIds}`;
   const { nearest, edits } = nearestName(name, known);
-  const longer = Object.keys(known).find((one) => one.toLowerCase().endsWith(name.toLowerCase()));
+  const longer = Object.keys(known).find((one) => one.toLowerCase().includes(name.toLowerCase()));
   if (edits > 2 && longer !== undefined) return `Did you mean ${longer}?`;
   if (edits > Math.max(name.length, nearest.length) * 0.6)
     return `The options are: ${Object.keys(known).join(", ")}.`;
