@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import type { Delivery, Intake, Settlement, Source } from "../../inbox/source.ts";
+import type { Intake, Source } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { Format } from "../../message/formats/format.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
@@ -85,10 +85,9 @@ export function documents(options: DocumentsOptions): DocumentsSource {
       const paths = await documentPaths(from, options.onNotice ?? intake.warn);
       const parts = { paths, format, items, intake, tenant, maxFileBytes, checkpoints, onNotice };
       session = new DocumentsSession(parts);
-      session.start();
     },
-    settle: async (settlements) => session?.settle(settlements),
-    stop: async () => session?.stop(),
+    settle: async (settlements) => session?.handedOver.settle(settlements),
+    stop: async () => session?.handedOver.stop(),
     close: async () => session?.close(),
     progress: () => ({
       ...(session?.progress() ?? { files: 0, skipped: 0, totalFiles: 0, unsettled: 0 }),
@@ -111,27 +110,21 @@ interface SessionParts {
 /** Works through a list of files. */
 class DocumentsSession {
   readonly #parts: SessionParts;
-  readonly #handedOver: HandedOver;
+  readonly handedOver: HandedOver;
   /** What is saved for a finished file. Release 0.1.0 saved only "done". */
   readonly #done: string;
   #files = 0;
   #skipped = 0;
   #saveFails = false;
   #closed = false;
-  #reading: Promise<void> = Promise.resolve();
+  readonly #reading: Promise<void>;
 
   constructor(parts: SessionParts) {
     this.#parts = parts;
     this.#done = `done ${readingMark(parts.format, parts.tenant)}`;
-    this.#handedOver = new HandedOver(parts.intake);
-  }
+    this.handedOver = new HandedOver(parts.intake);
 
-  start(): void {
-    this.#reading = this.#handedOver.endAfter(this.#readAll());
-  }
-
-  settle(settlements: readonly (readonly [Delivery, Settlement])[]): void {
-    this.#handedOver.settle(settlements);
+    this.#reading = this.handedOver.endAfter(this.#readAll());
   }
 
   progress(): Omit<DocumentsProgress, "ignored"> {
@@ -139,24 +132,20 @@ class DocumentsSession {
       files: this.#files,
       skipped: this.#skipped,
       totalFiles: this.#parts.paths.length,
-      unsettled: this.#handedOver.count,
+      unsettled: this.handedOver.count,
     };
-  }
-
-  stop(): void {
-    this.#handedOver.stop();
   }
 
   async close(): Promise<void> {
     this.#closed = true;
-    this.stop();
+    this.handedOver.stop();
     await this.#reading;
   }
 
   async #readAll(): Promise<void> {
     const { paths, format, maxFileBytes, checkpoints, onNotice } = this.#parts;
     for (const path of paths) {
-      if (this.#handedOver.stopped) return;
+      if (this.handedOver.stopped) return;
       const file = await readDocument(path, maxFileBytes);
       const key = `document:${format.name}:${file.name}:${file.sha256}`;
       const saved = await checkpoints?.load(key);
@@ -173,13 +162,13 @@ class DocumentsSession {
     if (messages.length > 0) {
       // If the process dies, the next run knows by this mark that it hands the file over again.
       await this.#save(key, "begun");
-      if (this.#handedOver.stopped) return false;
+      if (this.handedOver.stopped) return false;
       const place = { start: this.#files, bytes: file.bytes.length };
-      await this.#parts.intake.deliver(this.#handedOver.add(place, messages, begunBefore));
+      await this.#parts.intake.deliver(this.handedOver.add(place, messages, begunBefore));
       // After a stop, messages in hand can still be settled until the source is closed.
-      while (!this.#closed && this.#handedOver.count > 0) await this.#handedOver.changed();
+      while (!this.#closed && this.handedOver.count > 0) await this.handedOver.changed();
     }
-    if (this.#handedOver.count > 0) return false;
+    if (this.handedOver.count > 0) return false;
     await this.#save(key, this.#doneMark(file));
     return true;
   }

@@ -55,9 +55,7 @@ export class NdjsonSession {
     if (resume.openLine !== undefined) this.#openLine = { start: resume.openLine, end: resume.start };
     this.#keeper =
       saving && createPositionKeeper({ ...saving, input, now: limits.now, position: () => this.#position() });
-  }
 
-  start(): void {
     void this.#handedOver.endAfter(this.#readAll());
   }
 

@@ -10,6 +10,7 @@ import { createLineReader } from "./read-line.ts";
 import { tuned } from "../../util/tuning.ts";
 import { aFunction, anything, aWholeNumber, checkOptions } from "../../util/options/option-rules.ts";
 import { routeRules } from "../source-rules.ts";
+import { ignore } from "../../errors.ts";
 
 export interface NdjsonOptions {
   /** The path of a file, or a stream such as `process.stdin`. */
@@ -71,7 +72,7 @@ export function ndjson(options: NdjsonOptions): NdjsonSource {
     tenant,
     checkpoints,
     maxLineBytes = usualMaxLineBytes,
-    onNotice = () => undefined,
+    onNotice = ignore,
   } = options;
   const fileName = typeof from === "string" ? basename(from) : "stdin";
   const reader = createLineReader({ identity, tenant, fileName, maxLineBytes });
@@ -106,7 +107,6 @@ export function ndjson(options: NdjsonOptions): NdjsonSource {
         await input.close();
         throw error;
       }
-      session.start();
     },
     settle: async (settlements) => session?.settle(settlements),
     stop: async () => session?.stop(),
