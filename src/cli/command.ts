@@ -17,7 +17,7 @@ import type { DeclaredModule } from "./loader/load-consumer.ts";
 import { openPool, type OpenOptions } from "./database/database.ts";
 import { isSeveral } from "./database/each-schema.ts";
 import { UsageError } from "./exit-codes.ts";
-import type { HttpAddress, HttpServer } from "./service/health-server.ts";
+import type { HttpAddress } from "./service/health-server.ts";
 import type { Io } from "./io.ts";
 import { refuseIfLocked } from "./database/lock-notice.ts";
 import { serveMetrics } from "./service/metrics-server.ts";
@@ -89,15 +89,12 @@ export interface Opened {
   readonly description: string;
 }
 
-/** What a command replaces in a declared consumer. */
-interface Changing {
-  readonly changes?: ConsumerChanges;
-}
-
 /** Connects, runs `use`, disconnects, and resolves with what `use` did. */
 export async function withStore<Result>(
   io: Io,
-  options: Omit<StoreOptions, "json"> & Partial<OpenOptions> & QueueFilter & Changing,
+  options: Omit<StoreOptions, "json"> &
+    Partial<OpenOptions> &
+    QueueFilter & { readonly changes?: ConsumerChanges },
   use: (opened: Opened) => Promise<Result>,
 ): Promise<Result> {
   const { schema, local = "existing", maxConnections = 1, answerMs, metrics } = options;
@@ -105,7 +102,6 @@ export async function withStore<Result>(
   const forMetrics = metrics === undefined ? 0 : 1;
   const opening = { local, maxConnections: maxConnections + forMetrics, answerMs };
   const { pool, description, parts, close } = await openPool(io, opening, options.changes);
-  let server: HttpServer | undefined;
   try {
     const { payloadKeys, ...hidden } = config;
     const common = {
@@ -126,8 +122,7 @@ export async function withStore<Result>(
         postgres(pool, { ...common, schema, prepare: parts?.definition.prepare, ...limit })),
       onlyProducers: parts && producersAt(parts.definition, options.destination),
     };
-    if (metrics !== undefined)
-      server = await serveMetrics(io, metrics, stores === undefined ? store : undefined);
+    await using _ = metrics && (await serveMetrics(io, metrics, stores === undefined ? store : undefined));
     await refuseUnknownNames(io, store);
     return await use({
       store,
@@ -139,7 +134,6 @@ export async function withStore<Result>(
       description,
     });
   } finally {
-    await server?.close();
     await close();
   }
 }
@@ -166,12 +160,16 @@ export function withStoreInTime<Result>(
 }
 
 /** Asks for the reason on a terminal. Throws a usage error if it is missing. */
-export async function deciderOf(io: Io, { why, by }: DecisionOptions): Promise<Decider> {
-  const reason = why ?? (await io.ask("Why? ")) ?? "";
+export async function deciderOf(io: Io, options: DecisionOptions): Promise<Decider> {
+  const reason = options.why ?? (await io.ask("Why? ")) ?? "";
   if (reason.trim() === "") throw new UsageError("A decision needs a reason. Add --why.");
-  const who = by ?? systemUser(io);
-  if (who.trim() === "") throw new UsageError("A decision needs the name of who makes it. Add --by.");
-  return { by: who, why: reason };
+  return { by: deciderName(io, options), why: reason };
+}
+
+/** Returns `--by`, or else the user of the operating system. Throws a usage error if that is empty. */
+export function deciderName(io: Io, { by = systemUser(io) }: Pick<DecisionOptions, "by">): string {
+  if (by.trim() === "") throw new UsageError("A decision needs the name of who makes it. Add --by.");
+  return by;
 }
 
 /** The user of the operating system. Empty if it has no name. */

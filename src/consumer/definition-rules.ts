@@ -27,6 +27,7 @@ import type { ConsumerDefinition } from "./definition.ts";
 import type { MadeDestination, OwnDestination, RouteDestination } from "./destination-definition.ts";
 import { destinationWindow } from "./history-window.ts";
 import type { RouteOverrides, Webhook } from "./route-definition.ts";
+import { arePayloadKeys } from "../store/sealer.ts";
 
 /** A route, whatever its types. */
 export type AnyRoute = ConsumerDefinition["routes"][string];
@@ -68,10 +69,7 @@ export const consumerRules: OptionRules<ConsumerDefinition> = {
   outbox: anOutbox,
   schema: anything,
   schemas: anything,
-  payloadKeys: unshown(
-    "an object with two functions, current() and byId(id)",
-    (keys: ConsumerDefinition["payloadKeys"]) => isFunction(keys?.current) && isFunction(keys?.byId),
-  ),
+  payloadKeys: unshown("an object with two functions, current() and byId(id)", arePayloadKeys),
   redact(pointers, field) {
     aListOfTexts(pointers, field);
     pointerTree(pointers as readonly string[], field);

@@ -373,3 +373,9 @@ function checkedKey(key: unknown, id: string): Uint8Array {
 
 const missing = (text: string, cause?: unknown): InboxError =>
   new InboxError("payload-key-missing", text, { cause });
+
+/** Whether a value has the two functions of `PayloadKeys`. */
+export const arePayloadKeys = (value: unknown): value is PayloadKeys =>
+  ["current", "byId"].every(
+    (name) => typeof (value as Record<string, unknown> | null)?.[name] === "function",
+  );

@@ -3,11 +3,12 @@ import { cancelGaps, noFilterText, planCancel, type CancelSearch } from "../../o
 import { createRedaction } from "../../operate/redact.ts";
 import { confirmAtMost, deciderOf, type DecisionOptions, type Opened } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { searchOf } from "../flags/waiting-filter.ts";
 import type { Io } from "../io.ts";
 import { cell, counted } from "../output/table.ts";
 import { printWaiting } from "../output/waiting-rows.ts";
 import { showValue } from "../../util/show-value.ts";
+import { pick } from "../../util/options/option-rules.ts";
+import { searchFields } from "../../operate/search-waiting.ts";
 
 /** The options of `inbox cancel`. */
 export interface CancelOptions extends DecisionOptions, CancelSearch {
@@ -31,11 +32,8 @@ export async function cancelByFilter(
 ): Promise<void> {
   const { destination, atMost, dryRun, json } = options;
   const reader = { store, redaction: createRedaction(config) };
-  const plan = await planCancel(
-    reader,
-    { ...searchOf(options), destination },
-    { atMost: dryRun ? 0 : atMost },
-  );
+  const search = { ...pick(options, searchFields), destination };
+  const plan = await planCancel(reader, search, { atMost: dryRun ? 0 : atMost });
   const { matched: count, examples } = plan.preview;
   const fit = counted(count, "waiting effect matches", "waiting effects match");
   const gaps = cancelGaps(plan.preview);

@@ -15,6 +15,8 @@ import { routeFilter } from "../flags/quarantine-filter.ts";
 import type { Io } from "../io.ts";
 import { printRows, withTenant, type Value } from "../output/table.ts";
 import { createRedaction } from "../../operate/redact.ts";
+import { pick } from "../../util/options/option-rules.ts";
+import { messageFields } from "../../operate/admin-fields.ts";
 
 interface Options extends HistoryListOptions<AnyOutcome>, StoreOptions {
   readonly from?: Date;
@@ -74,29 +76,19 @@ export const historyListCommand = (io: Io): Command =>
     .option("--after <cursor>", "continue from where an earlier list ended")
     .action((options: Options) =>
       withStore(io, options, async ({ store, config }) => {
-        const { consumer, route, destination, outcome, producer, tenant, messageId, type, key } = options;
         const { from, since = from, until, text, after, limit, json } = options;
+        const { consumer, route, destination, outcome } = options;
         const filter = {
+          ...pick(options, messageFields),
           consumer,
           route,
           destination,
           outcome,
-          producer,
-          tenant,
-          messageId,
-          type,
-          key,
           since,
           until,
         };
-        const withinMs = options.exhaustive ? Infinity : undefined;
-        const page = await listHistory(store, createRedaction(config), {
-          ...filter,
-          text,
-          after,
-          limit,
-          withinMs,
-        });
+        const search = { ...filter, text, after, limit, withinMs: options.exhaustive ? Infinity : undefined };
+        const page = await listHistory(store, createRedaction(config), search);
         const { rows, next, stoppedAt } = page;
         const gaps = historyGaps(page);
         const isSure = rows.length === 0 && gaps.length === 0;

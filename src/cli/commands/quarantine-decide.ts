@@ -7,8 +7,7 @@ import { confirmCount, deciderOf, decisionCommand, withStore, type DecisionOptio
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { wholeNumber } from "../flags/options.ts";
-import { addFilter, filterOf } from "../flags/quarantine-filter.ts";
-import { onStopSignals } from "../service/stop-signals.ts";
+import { addFilter } from "../flags/quarantine-filter.ts";
 import { counted, printRows, tableWithTexts, withRoute } from "../output/table.ts";
 import { entryColumns, groupCells } from "./quarantine-list.ts";
 import { listQuarantine } from "../../store/quarantine/list-quarantine.ts";
@@ -21,6 +20,9 @@ import { renewAdvice } from "../../operate/describe-fate.ts";
 import { fateOf } from "../../store/quarantine/fate.ts";
 import { isRowId } from "../../store/safe-text.ts";
 import type { Store } from "../../store/store.ts";
+import { pick } from "../../util/options/option-rules.ts";
+import { quarantineFields } from "../../operate/admin-fields.ts";
+import { stopSignal } from "../service/stop-signals.ts";
 
 interface Options extends QuarantineFilter, DecisionOptions {
   readonly all?: true;
@@ -73,7 +75,7 @@ const decideCommand = (io: Io, verb: keyof typeof about, description: string): C
     .option("--all", "all open entries")
     .option("--expected <n>", "the number of entries that you expect to match", wholeNumber(0, 2_147_483_647))
     .action((ids: readonly string[], options: Options) => {
-      const filter = filterOf(options);
+      const filter = pick(options, quarantineFields);
       const filtered = Object.values(filter).some((part) => part !== undefined);
       const ways = [ids.length > 0, filtered, options.all === true].filter(Boolean).length;
       if (ways === 0)
@@ -172,25 +174,18 @@ async function decideMatching(
     await confirmCount(io, question);
   }
   const decider = { ...checkedDecider(await deciderOf(io, options)), expected, shown };
-  const { signal, cancel } = onStopSignals();
-  try {
-    const onProgress = ({ done }: { readonly done: number }): void => io.status(`${done} of ${expected}`);
-    const decision = await finishDecision(store, await decideMany(store, kind, filter, decider), {
-      signal,
-      onProgress,
-    });
-    if (options.json) io.print(JSON.stringify(decision));
-    const { id, done, skipped, finishedAt } = decision;
-    io.say(`Decision ${id}: ${verb}, ${counted(done, "entry", "entries")}.`);
-    if (skipped > 0) {
-      const were = counted(skipped, "entry was", "entries were");
-      io.say(`${were} skipped: decided about in the meantime, or not retryable.`);
-    }
-    if (finishedAt === undefined)
-      io.say(`Running workers and relays carry out the remaining ${expected - done}.`);
-    if (skipped > 0 || finishedAt === undefined) io.end(exitCodes.foundSomething);
-  } finally {
-    io.status("");
-    cancel();
+  using signal = stopSignal(io);
+  const onProgress = ({ done }: { readonly done: number }): void => io.status(`${done} of ${expected}`);
+  const begun = await decideMany(store, kind, filter, decider);
+  const decision = await finishDecision(store, begun, { signal, onProgress });
+  if (options.json) io.print(JSON.stringify(decision));
+  const { id, done, skipped, finishedAt } = decision;
+  io.say(`Decision ${id}: ${verb}, ${counted(done, "entry", "entries")}.`);
+  if (skipped > 0) {
+    const were = counted(skipped, "entry was", "entries were");
+    io.say(`${were} skipped: decided about in the meantime, or not retryable.`);
   }
+  if (finishedAt === undefined)
+    io.say(`Running workers and relays carry out the remaining ${expected - done}.`);
+  if (skipped > 0 || finishedAt === undefined) io.end(exitCodes.foundSomething);
 }

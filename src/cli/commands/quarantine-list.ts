@@ -6,7 +6,7 @@ import { neededModule, storeCommand, withStore, type Opened, type StoreOptions }
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { wholeNumber } from "../flags/options.ts";
-import { addFilter, allEntries, filterOf } from "../flags/quarantine-filter.ts";
+import { addFilter, allEntries } from "../flags/quarantine-filter.ts";
 import {
   counted,
   printRows,
@@ -20,6 +20,8 @@ import { isSecretHeader } from "../../message/credential-headers.ts";
 import { isOwn } from "../../message/hidden.ts";
 import { requestHeader } from "../../message/stored-webhook.ts";
 import { exportedEvent } from "../../message/formats/exported.ts";
+import { pick } from "../../util/options/option-rules.ts";
+import { quarantineFields } from "../../operate/admin-fields.ts";
 
 interface Options extends QuarantineFilter, StoreOptions {
   readonly groups?: true;
@@ -58,7 +60,7 @@ export const quarantineListCommand = (io: Io): Command =>
     .action((options: Options) =>
       withStore(io, options, async ({ admin, store }) => {
         const { groups, limit, after, json } = options;
-        const filter = filterOf(options);
+        const filter = pick(options, quarantineFields);
         const output = { json, none: "Nothing in quarantine matches." };
         if (options.bodies) return printBodies(io, { admin, store }, filter);
         if (groups) {

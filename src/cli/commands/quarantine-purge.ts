@@ -5,8 +5,8 @@ import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { duration } from "../flags/options.ts";
 import { addQueueOptions } from "../flags/quarantine-filter.ts";
-import { onStopSignals } from "../service/stop-signals.ts";
 import { counted } from "../output/table.ts";
+import { stopSignal } from "../service/stop-signals.ts";
 
 interface Options extends DecisionOptions, QueueFilter {
   readonly decidedBefore: number;
@@ -43,8 +43,8 @@ export const quarantinePurgeCommand = (io: Io): Command =>
           return io.say(`${counted(entries, "entry", "entries")} would be deleted.`);
         }
         const decider = await deciderOf(io, options);
-        const { signal, cancel } = onStopSignals();
-        const deleted = await admin.purge(chosen, decider, signal).finally(cancel);
+        using signal = stopSignal(io);
+        const deleted = await admin.purge(chosen, decider, signal);
         if (json) io.print(JSON.stringify({ deleted, removed: deleted }));
         io.say(`${counted(deleted, "entry", "entries")} deleted.`);
         if (deleted >= entries || (await admin.countPurgeable(chosen)) === 0) return;

@@ -52,17 +52,11 @@ export const rekeyCommand = (io: Io): Command =>
           throw new UsageError(
             "inbox rekey needs payloadKeys. Name the module that has them with --module or --config.",
           );
-        const { name, destinations } = io.declared?.definition ?? {};
+        const { name, destinations = {} } = io.declared?.definition ?? {};
         const { dryRun = false, consumer = name } = options;
         const decider = dryRun ? { by: "-", why: "dry run" } : await deciderOf(io, options);
         const resealer = await createResealer(payloadKeys);
-        const request = {
-          resealer,
-          decider,
-          dryRun,
-          consumer,
-          destinations: Object.keys(destinations ?? {}),
-        };
+        const request = { resealer, decider, dryRun, consumer, destinations: Object.keys(destinations) };
         // Messages move from the schema `inbox` to the others, so it comes first.
         const schemas = (io.manySchemas ?? [store.schema]).toSorted(
           (a, b) => Number(b === homeName) - Number(a === homeName),
@@ -83,14 +77,8 @@ export const rekeyCommand = (io: Io): Command =>
         const sum = sumResults(results);
         const isComplete = failedSchemas.length === 0 && sum.uses.every(({ state }) => state === "current");
         const otherSchemas = (await findSchemas(store.driver)).filter((one) => !schemas.includes(one));
-        const report = {
-          currentKey: resealer.keyId,
-          isComplete,
-          ...sum,
-          schemas,
-          failedSchemas,
-          otherSchemas,
-        };
+        const currentKey = resealer.keyId;
+        const report = { currentKey, isComplete, ...sum, schemas, failedSchemas, otherSchemas };
         io.status("");
         if (options.json) io.print(JSON.stringify(report));
         else if (sum.uses.length > 0)

@@ -5,9 +5,9 @@ import { confirmCount, deciderOf, type DecisionOptions, type Opened } from "../c
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { allEntries } from "../flags/quarantine-filter.ts";
-import { onStopSignals } from "../service/stop-signals.ts";
 import { cell, counted, printRows, withRoute } from "../output/table.ts";
 import type { QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";
+import { stopSignal } from "../service/stop-signals.ts";
 
 interface Options extends DecisionOptions {
   readonly group: string;
@@ -71,31 +71,26 @@ async function repairAll(io: Io, opened: Opened, { good, changes, options, fit }
     await confirmCount(io, { fit, count: expected, verb: "repair", option: "--expected", refused });
   }
   const decider = await deciderOf(io, options);
-  const { signal, cancel } = onStopSignals();
+  using signal = stopSignal(io);
   let tried = 0;
   let repaired = 0;
-  try {
-    for (const { entry } of good) {
-      if (signal.aborted) break;
-      tried++;
-      try {
-        if (await isTaken(opened, entry))
-          throw new InboxError(
-            "already-decided",
-            `Someone has decided about entry ${entry} since the preview.`,
-          );
-        const decision = await opened.admin.repair(entry, changes, decider);
-        if (json) io.print(JSON.stringify({ id: entry, decision, kind: "repair" }));
-        repaired++;
-      } catch (error) {
-        if (!(error instanceof InboxError) || error.retryable) throw error;
-        io.say(error.message);
-      }
-      io.status(`${repaired} of ${good.length}`);
+  for (const { entry } of good) {
+    if (signal.aborted) break;
+    tried++;
+    try {
+      if (await isTaken(opened, entry))
+        throw new InboxError(
+          "already-decided",
+          `Someone has decided about entry ${entry} since the preview.`,
+        );
+      const decision = await opened.admin.repair(entry, changes, decider);
+      if (json) io.print(JSON.stringify({ id: entry, decision, kind: "repair" }));
+      repaired++;
+    } catch (error) {
+      if (!(error instanceof InboxError) || error.retryable) throw error;
+      io.say(error.message);
     }
-  } finally {
-    io.status("");
-    cancel();
+    io.status(`${repaired} of ${good.length}`);
   }
   io.say(`${counted(repaired, "entry is", "entries are")} repaired and will be processed again.`);
   if (tried < good.length) io.say("Stopped. Run the same command again for the others.");

@@ -9,8 +9,8 @@ import { storeCommand, withStore, type Opened, type StoreOptions } from "../comm
 import { exitCodes } from "../exit-codes.ts";
 import { loggerFor, type Io } from "../io.ts";
 import { obstacleLines } from "../output/retention-status-output.ts";
-import { onStopSignals } from "../service/stop-signals.ts";
 import { cell, counted } from "../output/table.ts";
+import { stopSignal } from "../service/stop-signals.ts";
 
 interface Options extends StoreOptions {
   readonly rotate?: true;
@@ -47,20 +47,16 @@ export const retentionCleanCommand = (io: Io): Command =>
     );
 
 async function clean(io: Io, { store, admin }: Opened, options: Options): Promise<void> {
-  const { signal, cancel } = onStopSignals();
-  try {
-    const log = createLog(loggerFor(io));
-    for (const cleaned of await createCleanup({ store, log }).once({ signal })) {
-      if (options.json) io.print(JSON.stringify(cleaned));
-      io.say(describe(cleaned));
-      if (cleaned.ended === "stopped") io.end(exitCodes.foundSomething);
-    }
-    const status = await admin.retention();
-    for (const line of obstacleLines(status)) io.say(line);
-    if (needsAttention(status)) io.end(exitCodes.foundSomething);
-  } finally {
-    cancel();
+  using signal = stopSignal(io);
+  const log = createLog(loggerFor(io));
+  for (const cleaned of await createCleanup({ store, log }).once({ signal })) {
+    if (options.json) io.print(JSON.stringify(cleaned));
+    io.say(describe(cleaned));
+    if (cleaned.ended === "stopped") io.end(exitCodes.foundSomething);
   }
+  const status = await admin.retention();
+  for (const line of obstacleLines(status)) io.say(line);
+  if (needsAttention(status)) io.end(exitCodes.foundSomething);
 }
 
 function describe({ task, ended, deleted, locked, durationMs }: Cleaned): string {

@@ -1,12 +1,12 @@
 import { carryOutGiveUp, givenUpLines, planGiveUp } from "../../operate/give-up.ts";
 import { createRedaction } from "../../operate/redact.ts";
-import { waitingGaps, type WaitingSearch } from "../../operate/search-waiting.ts";
+import { waitingGaps, type WaitingSearch, searchFields } from "../../operate/search-waiting.ts";
 import { confirmAtMost, deciderOf, type DecisionOptions, type Opened } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
-import { searchOf } from "../flags/waiting-filter.ts";
 import type { Io } from "../io.ts";
 import { counted } from "../output/table.ts";
 import { printWaiting } from "../output/waiting-rows.ts";
+import { pick } from "../../util/options/option-rules.ts";
 
 /** The options of `inbox waiting --give-up`. */
 export interface GiveUpFlags extends DecisionOptions, WaitingSearch {
@@ -20,7 +20,7 @@ export async function giveUpWaiting(io: Io, { store, config }: Opened, options: 
   if (io.manySchemas !== undefined && !dryRun)
     throw new UsageError("--give-up works with one schema. Name it with --schema. --dry-run looks in all.");
   const reader = { store, redaction: createRedaction(config) };
-  const plan = await planGiveUp(reader, searchOf(options), { atMost: dryRun ? 0 : atMost });
+  const plan = await planGiveUp(reader, pick(options, searchFields), { atMost: dryRun ? 0 : atMost });
   const { matched: count, examples } = plan.preview;
   const fit = counted(count, "failed message matches", "failed messages match");
   const refused = "Nothing was quarantined.";

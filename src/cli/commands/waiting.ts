@@ -2,7 +2,7 @@ import { Option, type Command } from "commander";
 import { holdingPauses, pauseEnd } from "../../operate/holding-pauses.ts";
 import { ifAllowed } from "../../operate/show-history.ts";
 import { createRedaction } from "../../operate/redact.ts";
-import { searchWaiting, waitingGaps, withPreviews } from "../../operate/search-waiting.ts";
+import { searchWaiting, waitingGaps, withPreviews, searchFields } from "../../operate/search-waiting.ts";
 import { postgres } from "../../store/postgres.ts";
 import { countDelayed, type WaitingFilter, type WaitingRow } from "../../store/queue/list-waiting.ts";
 import { queueOf } from "../../store/queue/queue-name.ts";
@@ -11,11 +11,13 @@ import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { wholeNumber } from "../flags/options.ts";
 import { addQueueOptions, routeFilter } from "../flags/quarantine-filter.ts";
-import { addWaitingFilter, searchOf } from "../flags/waiting-filter.ts";
+import { addWaitingFilter } from "../flags/waiting-filter.ts";
 import { cell, counted } from "../output/table.ts";
 import { printWaiting } from "../output/waiting-rows.ts";
 import { adviser } from "../output/with-module.ts";
 import { giveUpWaiting, type GiveUpFlags } from "./waiting-give-up.ts";
+import { pick } from "../../util/options/option-rules.ts";
+import { waitingFields } from "../../operate/admin-fields.ts";
 
 interface Options extends GiveUpFlags {
   readonly retryNow?: true;
@@ -99,14 +101,12 @@ export const waitingCommand = (io: Io): Command =>
         if ((options.dryRun ?? options.atMost) !== undefined)
           throw new UsageError("--dry-run and --at-most need --give-up. Nothing was changed.");
         const { admin, store } = opened;
-        const { consumer, destination, route, state, producer, tenant, key, type, code } = options;
-        const { json } = options;
-        const filter = { consumer, destination, route, state, messageId, producer, tenant, key, type, code };
+        const filter = { ...pick(options, waitingFields), messageId };
         if (!options.retryNow) return list(io, opened, { ...options, messageId });
         if (messageId !== undefined) await refuseSharedId(io, opened, filter);
         const { by = systemUser(io) || "unknown", why = "No reason was given." } = options;
         const retried = await admin.retryNow(filter, { by, why });
-        if (json) io.print(JSON.stringify({ retried }));
+        if (options.json) io.print(JSON.stringify({ retried }));
         const ready = retried === 0 ? [] : await admin.listWaiting({ ...filter, state: "ready" });
         const isPaused = (await pauseLines(store, ready)).length > 0;
         const head = retried === 1 && messageId !== undefined ? await headOf(opened, filter) : undefined;
@@ -129,7 +129,7 @@ export const waitingCommand = (io: Io): Command =>
 async function list(io: Io, { admin, store, config }: Opened, options: Options): Promise<void> {
   const { limit, after, json, text, since, until } = options;
   const reader = { store, redaction: createRedaction(config) };
-  const wanted = { ...searchOf(options), limit, after };
+  const wanted = { ...pick(options, searchFields), limit, after };
   const page =
     (text ?? since ?? until) === undefined
       ? undefined

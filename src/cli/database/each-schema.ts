@@ -38,10 +38,9 @@ export async function runForEachSchema(args: readonly string[], io: Io, run: Run
   if (oneOnly.includes(command)) throw new UsageError(`inbox ${command} works with one schema.`);
   const { schemas, skipped } = await schemasIn(given, io, command);
   // An erase without an id counts the matches of all schemas before it erases any. Only an erase by id has a producer.
-  if (command === "erase" && !args.some((arg) => /^--producer(=|$)/.test(arg)))
-    return await run(argsFor(schemas[0]!), { ...io, manySchemas: schemas });
+  const isSearch = command === "erase" && !args.some((arg) => /^--producer(=|$)/.test(arg));
   // Whether a key is still needed is one answer for all schemas. So is the count of a resend.
-  if (command === "rekey" || (command === "history" && args[1] === "resend"))
+  if (isSearch || command === "rekey" || (command === "history" && args[1] === "resend"))
     return await run(argsFor(schemas[0]!), { ...io, manySchemas: schemas });
   const runAll = (all: Io): Promise<ExitCode> =>
     runEach({ schemas, skipped }, { ...all, schemaList: given }, (schema, own) => run(argsFor(schema), own));

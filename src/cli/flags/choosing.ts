@@ -10,17 +10,17 @@ import { isStoredName } from "../../store/explain/stored-name.ts";
 import { withStore, type StoreOptions } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import type { Call } from "./declared-flags.ts";
+import { type Call, has } from "./declared-flags.ts";
 
 /** These choose too, but are used as they are typed, or are checked by their parser. */
 const alsoChoosing = "since from until outcome state status schema source file messages".split(" ");
 
 /** Whether an option chooses messages or parts. A run or a repair gives some of the same options to the messages that it makes. */
 function chooses(command: Command, option: Option): boolean {
-  const has = (flag: string): boolean => command.options.some(({ long }) => long === flag);
   const name = option.attributeName();
-  if (has("--max-line-bytes") && ["producer", "tenant"].includes(name)) return false;
-  if (has("--id-from") && ["id", "producer", "tenant", "key", "type"].includes(name)) return false;
+  if (has({ command }, "--max-line-bytes") && ["producer", "tenant"].includes(name)) return false;
+  if (has({ command }, "--id-from") && ["id", "producer", "tenant", "key", "type"].includes(name))
+    return false;
   return Object.hasOwn(choosingFields, name) || alsoChoosing.includes(name);
 }
 

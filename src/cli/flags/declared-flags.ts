@@ -39,7 +39,9 @@ export function readCall(program: Command, args: readonly string[]): Call | unde
   }
 }
 
-const has = ({ command }: Call, flag: string): boolean => command.options.some(({ long }) => long === flag);
+/** Whether a command has an option. */
+export const has = ({ command }: Pick<Call, "command">, flag: string): boolean =>
+  command.options.some(({ long }) => long === flag);
 
 /** Whether the command takes `--route` as a filter of stored messages. The database knows their routes. */
 export const filtersByRoute = ({ words }: Call): boolean =>

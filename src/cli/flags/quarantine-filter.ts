@@ -3,7 +3,6 @@ import type { Admin } from "../../operate/admin-types.ts";
 import type { QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";
 import type { QuarantineRow } from "../../store/quarantine/quarantine-row.ts";
 import { time } from "./options.ts";
-import { quarantineFields } from "../../operate/admin-fields.ts";
 
 /** Adds `--consumer` and `--destination`, for commands that work on messages and on effects. */
 export const addQueueOptions = (command: Command): Command =>
@@ -29,11 +28,6 @@ export const addFilter = (command: Command): Command =>
     .option("--since <time>", "only failures at or after this time, such as 2030-01-31T12:00Z", time)
     .option("--until <time>", "only failures before this time", time)
     .option("--text <text>", "only errors that contain this text");
-
-/** The filter among a command's options. */
-export function filterOf(options: QuarantineFilter): QuarantineFilter {
-  return Object.fromEntries(Object.entries(options).filter(([name]) => name in quarantineFields));
-}
 
 /** The ids of all entries that match, oldest first. */
 export async function allEntries(

@@ -1,5 +1,4 @@
 import { Option, type Command } from "commander";
-import { searchFields, type WaitingSearch } from "../../operate/search-waiting.ts";
 import { time } from "./options.ts";
 
 /** Adds the filters that `waiting` and `cancel` share. */
@@ -14,7 +13,3 @@ export const addWaitingFilter = (command: Command): Command =>
     .option("--text <text>", "only with this text in the payload or a header, or as the id or key")
     .option("--since <time>", "only items stored at or after this time, such as 2030-01-31T12:00Z", time)
     .option("--until <time>", "only items stored before this time", time);
-
-/** The search among a command's options. */
-export const searchOf = (options: WaitingSearch): WaitingSearch =>
-  Object.fromEntries(Object.entries(options).filter(([name]) => name in searchFields));

@@ -63,11 +63,7 @@ async function askAllSqs(urls: readonly string[]): Promise<readonly BrokerFacts[
   for (const url of urls) if (!URL.canParse(url)) throw new UsageError("--sqs needs the URL of a queue.");
   const { SQSClient } = await importPackage<typeof Sqs>("@aws-sdk/client-sqs");
   const sqs = new SQSClient({ maxAttempts: 2 });
-  try {
-    return await Promise.all(urls.map((url) => askSqs(sqs, url)));
-  } finally {
-    sqs.destroy();
-  }
+  return Promise.all(urls.map((url) => askSqs(sqs, url))).finally(() => sqs.destroy());
 }
 
 async function askAllStreams(names: readonly string[], servers: string): Promise<readonly BrokerFacts[]> {

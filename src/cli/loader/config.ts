@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { hiddenOf } from "../../consumer/hidden-of.ts";
 import { withoutConsumer, type Hidden } from "../../message/hidden.ts";
 import { refuseStrayLists } from "../../operate/redact.ts";
-import type { PayloadKeys } from "../../store/sealer.ts";
+import { type PayloadKeys, arePayloadKeys } from "../../store/sealer.ts";
 import { importModule } from "./import-module.ts";
 import type { Io } from "../io.ts";
 import { UsageError } from "../exit-codes.ts";
@@ -33,13 +33,8 @@ function configIn(file: string, module: Readonly<Record<string, unknown>>): Conf
   refuseStrayLists(`the exports of ${file}`, module);
   if (!("payloadKeys" in module)) throw new UsageError(`${file} does not export payloadKeys.`);
   const { payloadKeys } = module;
-  if (payloadKeys !== undefined && !isKeys(payloadKeys)) {
+  if (payloadKeys !== undefined && !arePayloadKeys(payloadKeys)) {
     throw new UsageError(`${file}: "payloadKeys" must have two functions, current() and byId(id).`);
   }
   return { payloadKeys };
 }
-
-const isKeys = (value: unknown): value is PayloadKeys =>
-  typeof value === "object" &&
-  value !== null &&
-  ["current", "byId"].every((name) => typeof (value as Record<string, unknown>)[name] === "function");

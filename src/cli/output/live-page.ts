@@ -4,7 +4,7 @@ import { errorToLog } from "../../message/error-text.ts";
 import { within } from "../../util/within.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { onStopSignals } from "../service/stop-signals.ts";
+import { stopSignal } from "../service/stop-signals.ts";
 
 const everyMs = 2_000;
 /** A server that hangs gives no error. */
@@ -15,7 +15,7 @@ export async function showLive(io: Io, read: () => Promise<string>): Promise<voi
   const { page } = io;
   if (page === undefined) throw new UsageError("--watch needs a terminal.");
   let text = await read();
-  const { signal, cancel } = onStopSignals();
+  using signal = stopSignal(io);
   signal.addEventListener("abort", () => page(undefined));
   const show = (fault: string): void => page(`Every two seconds, until Ctrl-C.${fault}\n\n${text}`);
   try {
@@ -35,7 +35,6 @@ export async function showLive(io: Io, read: () => Promise<string>): Promise<voi
     }
   } finally {
     page(undefined);
-    cancel();
   }
   io.print(text);
 }

@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
 import { createServer, type RequestListener } from "node:http";
 import { InvalidArgumentError } from "commander";
 import { hasCode } from "../../errors.ts";
@@ -10,10 +12,9 @@ export interface HttpAddress {
   readonly port: number;
 }
 
-export interface HttpServer {
+export interface HttpServer extends AsyncDisposable {
   /** With the actual port if port 0 was given. */
   readonly address: HttpAddress;
-  close(): Promise<void>;
 }
 
 /** An option's value as an address: `8080`, `0.0.0.0:8080`, `[::]:8080`. Without a host it is 127.0.0.1. */
@@ -41,17 +42,13 @@ export const serveHealth = (
 export async function serve({ host, port }: HttpAddress, listener: RequestListener): Promise<HttpServer> {
   const server = createServer(listener);
   server.keepAliveTimeout = keepAliveMs;
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(port, host, resolve);
-  }).catch((error: unknown) => {
+  await once(server.listen(port, host), "listening").catch((error: unknown) => {
     if (!hasCode(error, "EADDRINUSE")) throw error;
     throw new UsageError(`Another program uses port ${port} of ${host}. Choose another port.`);
   });
-  const bound = server.address();
   return {
-    address: { host, port: typeof bound === "object" && bound !== null ? bound.port : port },
-    async close() {
+    address: { host, port: (server.address() as AddressInfo).port },
+    async [Symbol.asyncDispose]() {
       server.closeAllConnections();
       await new Promise<void>((resolve) => void server.close(() => resolve()));
     },

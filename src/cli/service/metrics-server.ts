@@ -31,9 +31,9 @@ export async function serveMetrics(
   io.say(`Metrics at http://${host.includes(":") ? `[${host}]` : host}:${port}/metrics`);
   return {
     address: server.address,
-    async close() {
+    async [Symbol.asyncDispose]() {
       metrics.stop();
-      await server.close();
+      await server[Symbol.asyncDispose]();
     },
   };
 }

@@ -1,28 +1,21 @@
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 
-/** SIGINT and SIGTERM. */
-export interface StopSignals {
-  /** Aborted by the first one. */
-  readonly signal: AbortSignal;
-  /** Stops listening. */
-  cancel(): void;
-}
-
-/** The first SIGINT or SIGTERM aborts the signal. A second one ends the process at once. */
-export function onStopSignals(): StopSignals {
+/** Returns a signal that the first SIGINT or SIGTERM aborts. A second one ends the process at once. Disposing of it clears the status line. */
+export function stopSignal(io: Io, notice?: string): AbortSignal & Disposable {
   const stop = new AbortController();
   const listener = (): void => {
     if (stop.signal.aborted) process.exit(exitCodes.interrupted);
+    if (notice !== undefined) io.say(`Stopping: ${notice}. Once more stops at once.`);
     stop.abort();
   };
   for (const name of ["SIGINT", "SIGTERM"]) process.on(name, listener);
-  return {
-    signal: stop.signal,
-    cancel() {
+  return Object.assign(stop.signal, {
+    [Symbol.dispose]() {
+      io.status("");
       for (const name of ["SIGINT", "SIGTERM"]) process.off(name, listener);
     },
-  };
+  });
 }
 
 /** What can be stopped before its end. */
@@ -37,17 +30,8 @@ export async function watchRun<Result>(
   run: Running<Result>,
   progress: () => string,
 ): Promise<{ readonly result: Result; readonly stopped: boolean }> {
-  const { signal, cancel } = onStopSignals();
-  signal.addEventListener("abort", () => {
-    io.say("Stopping: finishing what is being handled. Once more stops at once.");
-    void run.stop().catch(() => undefined);
-  });
+  using signal = stopSignal(io, "finishing what is being handled");
+  signal.addEventListener("abort", () => void run.stop().catch(() => undefined));
   const timer = io.terminal ? setInterval(() => io.status(progress()), 200) : undefined;
-  try {
-    return { result: await run.finished, stopped: signal.aborted };
-  } finally {
-    clearInterval(timer);
-    io.status("");
-    cancel();
-  }
+  return { result: await run.finished.finally(() => clearInterval(timer)), stopped: signal.aborted };
 }

@@ -89,3 +89,10 @@ export const namesOnly = <Rules extends Readonly<Record<string, Rule>>>(rules: R
       },
     ]),
   ) as Rules;
+
+/** Returns those of the given options that a table of rules names. */
+export const pick = <Options extends object, Rules extends object>(options: Options, rules: Rules) =>
+  Object.fromEntries(Object.entries(options).filter(([name]) => name in rules)) as Pick<
+    Options,
+    keyof Options & keyof Rules
+  >;
