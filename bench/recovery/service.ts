@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { FaultProxy } from "../../src/testing/fault-proxy.ts";
+import type { FaultProxy } from "../../test/support/fault-proxy.ts";
 import type { RunningProgram } from "../start-program.ts";
 import { peakMegabytes } from "../turns/process-figures.ts";
 import type { Inlet } from "./inlets/inlet.ts";

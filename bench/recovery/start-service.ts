@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { startFaultProxy, type FaultProxy } from "../../src/testing/fault-proxy.ts";
+import { startFaultProxy, type FaultProxy } from "../../test/support/fault-proxy.ts";
 import { startProgram, type RunningProgram } from "../start-program.ts";
 import type { BrokerInlet, Inlet } from "./inlets/inlet.ts";
 import { kafkaInlet } from "./inlets/kafka-inlet.ts";

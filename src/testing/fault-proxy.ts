@@ -12,23 +12,13 @@ export interface FaultProxy {
    * Cuts the connection when the client next sends something that contains `text`. The server never gets it. `first` is called before
    * the cut.
    */
-  cutBefore(text: string | RegExp, first?: () => void): void;
+  cutBefore(text: RegExp, first: () => void): void;
   /** Passes on what the client sends that contains `text`, and cuts the connection when the server answers it. */
-  dropReplyTo(text: string | RegExp, first?: () => void): void;
-  /** Passes on what the client sends that contains `text`, and keeps the answer back forever. */
-  goSilentAfter(text: string): void;
+  dropReplyTo(text: RegExp, first: () => void): void;
   /** Keeps back all that a client sends, from something that contains `text` on, until `release`. */
   holdFrom(text: RegExp): Hold;
-  /** No connection that there is passes anything on any more, and none ends: as if the host had lost its power. */
-  goSilent(): void;
   /** Forgets a fault that has not happened. */
   heal(): void;
-  /** Cuts every connection there is. */
-  cutAll(): void;
-  /** While true every new connection is cut at once, as if nobody listened. Default false. */
-  refuses: boolean;
-  /** Connections of clients that are open now. */
-  readonly connections: number;
   close(): Promise<void>;
 }
 
@@ -42,44 +32,37 @@ export interface Hold {
 }
 
 interface Fault {
-  readonly kind: "cut" | "drop" | "silence";
-  readonly text: string | RegExp;
-  readonly first?: (() => void) | undefined;
+  readonly kind: "cut" | "drop";
+  readonly text: RegExp;
+  readonly first: () => void;
 }
 
 const contains = (bytes: Buffer, text: string | RegExp): boolean =>
   typeof text === "string" ? bytes.includes(text) : text.test(bytes.toString("latin1"));
 
-/** Starts a proxy on this port of the loopback interface, or on a free one. */
+/** Starts a proxy on a free port of the loopback interface. */
 export async function startFaultProxy(
   target: { readonly host: string; readonly port: number } | { readonly path: string },
-  port = 0,
 ): Promise<FaultProxy> {
   let fault: Fault | null = null;
   let hold: { readonly text: RegExp; readonly keep: (passOn: () => void) => void } | null = null;
   const sockets = new Set<Socket>();
-  let silences = 0;
   const cut = (...pair: Socket[]) => pair.forEach((socket) => socket.destroy());
 
   const server = createServer((client) => {
-    if (proxy.refuses) return cut(client);
     const upstream = connect(target);
     let repliesDie: Fault | null = null;
     let isSpared = false;
-    const begun = silences;
     for (const socket of [client, upstream]) {
       sockets.add(socket);
       socket.setNoDelay(true);
       socket.on("error", () => undefined);
       socket.on("close", () => {
         sockets.delete(socket);
-        // One that is silent does not tell that it is gone, either.
-        const isSilent = repliesDie?.kind === "silence" || begun < silences;
-        if (socket === client || !isSilent) cut(client, upstream);
+        cut(client, upstream);
       });
     }
     client.on("data", (bytes: Buffer) => {
-      if (begun < silences) return;
       if (proxy.spared !== undefined && (isSpared || contains(bytes, proxy.spared.from))) {
         isSpared = !contains(bytes, proxy.spared.to);
         return pass(upstream, bytes);
@@ -88,7 +71,7 @@ export async function startFaultProxy(
         const met = fault;
         fault = null;
         if (met.kind === "cut") {
-          met.first?.();
+          met.first();
           return cut(client, upstream);
         }
         repliesDie = met;
@@ -101,12 +84,9 @@ export async function startFaultProxy(
       });
     });
     upstream.on("data", (bytes: Buffer) => {
-      if (begun < silences) return;
-      if (repliesDie?.kind === "drop") {
-        repliesDie.first?.();
-        return cut(client, upstream);
-      }
-      if (repliesDie === null) pass(client, bytes);
+      if (repliesDie === null) return pass(client, bytes);
+      repliesDie.first();
+      cut(client, upstream);
     });
   });
 
@@ -135,23 +115,15 @@ export async function startFaultProxy(
     latencyMs: 0,
     cutBefore: (text, first) => void (fault = { kind: "cut", text, first }),
     dropReplyTo: (text, first) => void (fault = { kind: "drop", text, first }),
-    goSilentAfter: (text) => void (fault = { kind: "silence", text }),
     holdFrom,
-    goSilent: () => void silences++,
     heal: () => void (fault = null),
-    cutAll: () => cut(...sockets),
-    refuses: false,
-    // Each has one to the server, too.
-    get connections() {
-      return sockets.size / 2;
-    },
     close() {
       cut(...sockets);
       return new Promise((resolve) => server.close(() => resolve()));
     },
   };
 
-  await new Promise<void>((resolve) => server.listen(port, proxy.host, resolve));
+  await new Promise<void>((resolve) => server.listen(0, proxy.host, resolve));
   // Its connections keep the process alive, and nothing else.
   server.unref();
   return Object.assign(proxy, { port: (server.address() as AddressInfo).port });

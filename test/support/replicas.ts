@@ -14,7 +14,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import pg from "pg";
 import { account, startServer, type StartedServer } from "../../src/testing/local-postgres/server.ts";
-import { startFaultProxy } from "../../src/testing/fault-proxy.ts";
+import { startFaultProxy } from "./fault-proxy.ts";
 import { killWithUs } from "./kill-with-us.ts";
 import { copyData } from "./server.ts";
 

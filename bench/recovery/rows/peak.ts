@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { FaultProxy } from "../../../src/testing/fault-proxy.ts";
+import type { FaultProxy } from "../../../test/support/fault-proxy.ts";
 import { show } from "../../turns/report.ts";
 import { succeeds } from "../inlets/webhook-sender.ts";
 import { now } from "../job.ts";
