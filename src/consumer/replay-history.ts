@@ -3,7 +3,7 @@ import { ignoresType } from "../inbox/handlers/ignoring.ts";
 import type { Message } from "../message/message.ts";
 import { refuseOption } from "../util/options/refuse-option.ts";
 import { senderIn } from "../message/senders/sender.ts";
-import { showValue } from "../util/show-value.ts";
+import { showValue, showList } from "../util/show-value.ts";
 import { deletedFrom, findGaps } from "../operate/replay/history-gaps.ts";
 import {
   historyEntries,
@@ -189,10 +189,9 @@ async function warnOfErased(
   let count = 0;
   for await (const { row } of historyEntries(history, filter, { erased: "only" }))
     if (count++ < 20) ids.push(showValue(row.messageId));
-  const more = count > ids.length ? ` and ${count - ids.length} more` : "";
   if (count > 0)
     warn(
-      `has ${count} erased ${count === 1 ? "message" : "messages"}, which the replay leaves out: ${ids.join(", ")}${more}.`,
+      `has ${count} erased ${count === 1 ? "message" : "messages"}, which the replay leaves out: ${showList(ids, 20, count)}.`,
     );
 }
 

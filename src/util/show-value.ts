@@ -34,9 +34,9 @@ export function showValue(value: unknown, limit = 64): string {
   }
 }
 
-/** The first of some texts, and how many more there are: `a, b and 3 more`. */
-export const showList = (texts: readonly string[], most = 5): string =>
-  texts.slice(0, most).join(", ") + (texts.length > most ? ` and ${texts.length - most} more` : "");
+/** The first of some texts, and how many more there are: `a, b and 3 more`. `count` may include texts that were not kept. */
+export const showList = (texts: readonly string[], most = 5, count: number = texts.length): string =>
+  texts.slice(0, most).join(", ") + (count > most ? ` and ${count - most} more` : "");
 
 /** A size for people: `1.2 GB`. */
 export function showBytes(bytes: number): string {

@@ -1,5 +1,5 @@
 // A decision about an unreadable delivery names no id. A replay does not look for its message, and lists the cases instead.
-import { showValue } from "../../util/show-value.ts";
+import { showValue, showList } from "../../util/show-value.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { findDecidedDeliveries } from "../../store/replay/find-decisions.ts";
 import type { Chooser } from "./choose.ts";
@@ -14,9 +14,6 @@ export interface Watched {
 }
 
 const mostNamed = 20;
-
-const listOf = (some: readonly string[], count: number = some.length): string =>
-  some.slice(0, mostNamed).join(", ") + (count > mostNamed ? ` and ${count - mostNamed} more` : "");
 
 /**
  * Watches for messages that may come from an unreadable delivery. A message that the delivery's consumer knows by its id
@@ -55,8 +52,8 @@ export async function watchDoubts(
         .map(({ deliveries, names, ids, count }) => {
           const entries = new Set(deliveries.map(({ entry, status }) => `${entry} (${status})`));
           return (
-            `${showValue(names[0])} could not read these deliveries: ${listOf([...entries])}. ` +
-            `It has no record of these messages, which may come from them: ${listOf(ids, count)}.`
+            `${showValue(names[0])} could not read these deliveries: ${showList([...entries], mostNamed)}. ` +
+            `It has no record of these messages, which may come from them: ${showList(ids, mostNamed, count)}.`
           );
         })
         .join(" ") || undefined,

@@ -2,13 +2,13 @@ import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import { HandedOver } from "../../brokers/handed-over.ts";
 import { ignore } from "../../errors.ts";
 import type { Intake, Source } from "../../inbox/source.ts";
-import type { Message } from "../../message/message.ts";
 import type { ReplaySource } from "./replay-source.ts";
+import type { Received } from "../../message/message.ts";
 
 /** Messages of the history, and the cursor up to which a later run may skip once they are settled. */
 export interface HistoryPart {
-  readonly messages: readonly Message[];
-  readonly cursor: string | undefined;
+  readonly messages: readonly Received[];
+  readonly cursor?: string | undefined;
 }
 
 /** Reads what follows a cursor. */
@@ -19,10 +19,11 @@ const saveEveryMs = 1_000;
 /** A source of messages from the history. A run that has not reached its end is continued behind its last settled part. */
 export const historySource = (name: string, read: ReadHistory): ReplaySource => ({
   name,
-  open: ({ checkpoints }) => openSource(name, read, checkpoints),
+  open: ({ checkpoints }) => sourceOfParts(name, read, checkpoints),
 });
 
-function openSource(name: string, read: ReadHistory, checkpoints: CheckpointStore): Source {
+/** Delivers what `read` yields, and ends when all of it is settled. Without `checkpoints`, it always begins at the start. */
+export function sourceOfParts(name: string, read: ReadHistory, checkpoints?: CheckpointStore): Source {
   let handedOver: HandedOver | undefined;
   /** The cursors of the parts that were handed over and are not saved, by the number of the message after each. */
   const marks: { readonly end: number; readonly cursor: string }[] = [];
@@ -31,7 +32,7 @@ function openSource(name: string, read: ReadHistory, checkpoints: CheckpointStor
     const open = marks.findIndex(({ end }) => end > (handedOver?.first() ?? Infinity));
     const done = marks.splice(0, open < 0 ? marks.length : open).at(-1);
     // Without the checkpoint, the next run only meets more duplicates.
-    if (done !== undefined) await checkpoints.save(name, done.cursor).catch(ignore);
+    if (done !== undefined) await checkpoints?.save(name, done.cursor).catch(ignore);
   }
 
   async function deliverAll(after: string | undefined, intake: Intake, inHand: HandedOver): Promise<void> {
@@ -54,9 +55,9 @@ function openSource(name: string, read: ReadHistory, checkpoints: CheckpointStor
     name,
     async start(intake) {
       handedOver = new HandedOver(intake);
-      const after = await checkpoints.load(name);
+      const after = await checkpoints?.load(name);
       // If this run dies early, the next one must not continue where an earlier one has ended.
-      if (after === undefined) await checkpoints.save(name, "");
+      if (after === undefined) await checkpoints?.save(name, "");
       void handedOver.endAfter(deliverAll(after || undefined, intake, handedOver));
     },
     settle: async (settlements) => handedOver?.settle(settlements),

@@ -1,12 +1,14 @@
+import { setTimeout } from "node:timers/promises";
 import type { Delivery, Intake, Source } from "../../inbox/source.ts";
 import { wrappedSource } from "./wrapped-source.ts";
+import { ignore } from "../../errors.ts";
 
 /** The time, which tests replace. */
 export interface PaceClock {
   /** Milliseconds. Never goes back. */
   now(): number;
-  /** Calls back after this many milliseconds. Returns a function that cancels it. */
-  after(ms: number, call: () => void): () => void;
+  /** Waits this many milliseconds. Rejects if the signal aborts. */
+  sleep(ms: number, signal: AbortSignal): Promise<void>;
 }
 
 // Messages are delivered in parts, 20 a second.
@@ -17,33 +19,18 @@ const partsOfSecond = 20;
  */
 export function paced(source: Source, perSecond: number, clock: PaceClock = processClock): Source {
   const most = Math.max(1, Math.floor(perSecond / partsOfSecond));
-  const waiting = new Set<() => void>();
+  const stopping = new AbortController();
   let nextAt = Number.NEGATIVE_INFINITY;
-  let stopped = false;
-
-  /** Waits until this many messages may be delivered. */
-  async function turn(count: number): Promise<void> {
-    const at = Math.max(clock.now(), nextAt);
-    nextAt = at + (count * 1_000) / perSecond;
-    const ms = at - clock.now();
-    if (ms <= 0 || stopped) return;
-    await new Promise<void>((resolve) => {
-      const done = (): void => {
-        forget();
-        waiting.delete(done);
-        resolve();
-      };
-      const forget = clock.after(ms, done);
-      waiting.add(done);
-    });
-  }
 
   async function hand(intake: Intake, deliveries: readonly Delivery[]): Promise<void> {
     for (let at = 0; at < deliveries.length; at += most) {
       const part = deliveries.slice(at, at + most);
-      await turn(part.length);
+      const due = Math.max(clock.now(), nextAt);
+      nextAt = due + (part.length * 1_000) / perSecond;
+      const ms = due - clock.now();
+      if (ms > 0) await clock.sleep(ms, stopping.signal).catch(ignore);
       // The source keeps what is not delivered.
-      if (stopped) return;
+      if (stopping.signal.aborted) return;
       await intake.deliver(part);
     }
   }
@@ -51,8 +38,7 @@ export function paced(source: Source, perSecond: number, clock: PaceClock = proc
   return wrappedSource(source, {
     start: (intake) => source.start({ ...intake, deliver: (deliveries) => hand(intake, deliveries) }),
     async stop() {
-      stopped = true;
-      for (const done of waiting) done();
+      stopping.abort();
       await source.stop();
     },
   });
@@ -60,8 +46,6 @@ export function paced(source: Source, perSecond: number, clock: PaceClock = proc
 
 const processClock: PaceClock = {
   now: () => performance.now(),
-  after(ms, call) {
-    const timer = setTimeout(call, ms);
-    return () => clearTimeout(timer);
-  },
+  // Many deliveries may wait at once, and Node.js warns of a signal with over ten listeners.
+  sleep: (ms, signal) => setTimeout(ms, undefined, { signal: AbortSignal.any([signal]) }),
 };

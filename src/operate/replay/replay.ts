@@ -227,14 +227,9 @@ function engineOptionsFor(
     const call = () => (inner === undefined ? next() : inner(context, next));
     return onKnown === undefined ? call() : knownEffectWatch.run(onKnown, call);
   };
-  const constants = {
-    ...inbox[tuning],
-    gate: guard?.gate,
-    onKnown,
-  };
   return {
     ...inbox,
-    [tuning]: constants,
+    [tuning]: { ...inbox[tuning], gate: guard?.gate, onKnown },
     handler: handlerUnder(target, handler),
     storesWebhooks: false,
     store,

@@ -14,11 +14,12 @@ function testClock(): PaceClock & { advance(ms: number): Promise<void> } {
   };
   return {
     now: () => now,
-    after(ms, call) {
-      const timer = { at: now + ms, call };
-      timers.push(timer);
-      return () => void (timers = timers.filter((one) => one !== timer));
-    },
+    sleep: (ms, signal) =>
+      new Promise((call, reject) => {
+        signal.throwIfAborted();
+        timers.push({ at: now + ms, call });
+        signal.onabort = () => reject(new Error("Aborted."));
+      }),
     async advance(ms) {
       const until = now + ms;
       for (;;) {
