@@ -21,6 +21,8 @@ export interface OnDatabase<Name extends string = string> {
   readonly close: () => Promise<unknown>;
 }
 
+const anyTestDatabase = "inbox_(test|certify)_[0-9]{10}_.*";
+
 const pointAdvice =
   "Give its client kit.url before you import it. For inbox certify, the client must read DATABASE_URL.";
 const ormAdvice = "Its function orm must use the pool or the URL that it gets: (pool, { url }) => ….";
@@ -44,11 +46,10 @@ export async function onDatabase<Name extends string>(
   // A handler that never ends may keep a connection.
   const close = (): Promise<unknown> => within(closers.close().catch(ignore), 2_000);
   const here = new URL(url).pathname.slice(1);
-  const pointedAt = isCase ? "inbox_(test|certify)_[0-9]{10}_.*" : here;
+  const pointedAt = isCase ? anyTestDatabase : here;
   const prove = (client: unknown, advice: string, database = here): Promise<unknown> =>
     reaches(client, database).catch((cause: unknown) => {
-      const text = `The consumer ${showValue(name)} does not reach the database of the test, and could change your own. ${advice}`;
-      throw new InboxError("invalid-option", text, { cause });
+      throw new InboxError("invalid-option", strayText(name, advice), { cause });
     });
   try {
     let pool: AnyPool = spare;
@@ -89,6 +90,31 @@ export async function onDatabase<Name extends string>(
   } catch (error) {
     await close();
     throw error;
+  }
+}
+
+const strayText = (name: string, advice: string): string =>
+  `The consumer ${showValue(name)} does not reach the database of the test, and could change your own. ${advice}`;
+
+/** Rejects if a joined client leads to the application's own database. `pool` and `url` lead to an empty one, where the function `orm` may fail. */
+export async function refuseStrayClient(given: Consumer, pool: Pool, url: string): Promise<void> {
+  const { name, pool: own, orm: makeOrm } = definitionOf(given);
+  const closers = new Closers();
+  try {
+    const orm = await Promise.try(() => makeOrm?.(pool as never, { url, onClose: closers.add })).catch(
+      ignore,
+    );
+    for (const client of [own, orm].filter(isJoinedClient))
+      if ((await isOn(client, ".*")) && !(await isOn(client, anyTestDatabase)))
+        throw invalidOption(strayText(name, pointAdvice));
+  } finally {
+    await within(
+      closers
+        .close()
+        .then(() => pool.end())
+        .catch(ignore),
+      2_000,
+    );
   }
 }
 

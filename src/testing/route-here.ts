@@ -18,7 +18,7 @@ import { importPackage } from "../util/import-package.ts";
 import { tuning } from "../util/tuning.ts";
 import { within } from "../util/within.ts";
 import { notYet, type Answer, type Consumer } from "./consumer.ts";
-import { checkDeclared, onDatabase } from "./on-database.ts";
+import { checkDeclared, onDatabase, refuseStrayClient } from "./on-database.ts";
 import { createOutsideCalls } from "./outside-calls.ts";
 import type { PartsIn } from "./samples.ts";
 
@@ -102,14 +102,15 @@ export function routeHere({
 
   return {
     async prepare(url) {
-      // `prepare` may write through a global client, so one that leads elsewhere is refused first. Other errors may only lack the tables.
-      const tried = await open(url).catch((error: unknown) => {
-        if (hasCode(error, "invalid-option")) throw error;
-      });
-      await tried?.close();
       const pool = await openPool(url);
       try {
-        await pool.query(endOthersSql);
+        // `prepare` may write through a global client. The look gets its own database, because the function `orm` may create tables.
+        const empty = `${new URL(url).pathname.slice(1)}_empty`;
+        const { href } = new URL(empty, url);
+        await pool.query(`create database ${empty}`);
+        await refuseStrayClient(certified, await openPool(href), href).finally(() =>
+          pool.query(`drop database ${empty} with (force)`),
+        );
         await migrate(pool);
         await prepare?.(pool, url);
       } finally {
@@ -134,10 +135,6 @@ export function routeHere({
     partsIn: (message) => partsFound(parts, message),
   };
 }
-
-/** A database with a session cannot be copied, and an ORM may have kept one. */
-const endOthersSql =
-  "select pg_terminate_backend(pid) from pg_stat_activity where datname = current_database() and usename = current_user and pid <> pg_backend_pid()";
 
 const silent = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 

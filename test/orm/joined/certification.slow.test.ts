@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
+import { drizzle } from "drizzle-orm/node-postgres";
 import pg from "pg";
-import { defineConsumer, detached, joined, type MessageHandler } from "../../../src/index.ts";
+import { defineConsumer, detached, joined, sql, type MessageHandler } from "../../../src/index.ts";
 import { certification, createTestKit } from "../../../src/testing.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { testUrl } from "../../support/postgres.ts";
@@ -81,3 +82,19 @@ for (const name of ["Prisma 7", "Knex", "postgres.js"])
     await assert.rejects(run("before the commit"), /could change your own\. Give its client kit\.url/);
     assert.equal(calls, 0);
   });
+
+test("a function orm may create tables that prepare creates too, or need them", async () => {
+  for (const text of ["create table if not exists orders (id text)", "select from orders"]) {
+    const orm = (pool: pg.Pool) => pool.query(text).then(() => drizzle(pool));
+    const pool = (url: string) => new pg.Pool({ connectionString: url });
+    const handler: MessageHandler = ({ id }) => sql`insert into orders values (${id})`;
+    const [first] = certification({
+      consumer: defineConsumer({ name: "shop", pool, orm, routes: { orders: { handler } } }),
+      route: "orders",
+      prepare,
+      messages: ["a", "b"].map((id) => ({ id, payload: {} })),
+      url: await testUrl(),
+    });
+    await assert.doesNotReject(first!.run());
+  }
+});
