@@ -122,6 +122,12 @@ const billing = defineConsumer({
 is<Consumer>(billing);
 const usage = billing.route("usage");
 is<Route>(usage);
+is(<Json>(route: Route<Json>, json: Json) => route.accept({ producer: "app", id: "1", json }));
+// @ts-expect-error -- the items of a tuple are swapped
+is((route: Route<[string, number]>) => route.accept({ producer: "app", id: "1", json: [1, "a"] }));
+is((route: Route<{ at: string }[]>) =>
+  route.accept({ producer: "app", id: "1", json: [{ at: new Date(), id: 1 }] }),
+);
 const message = { producer: "app", id: "1" };
 await usage.accept({ ...message, json: { customer: "ann", units: 5 } });
 await usage.accept({ ...message, json: anything });
