@@ -4,5 +4,7 @@ import { decodeUtf8 } from "./utf8.ts";
 export function formPayload(body: Uint8Array | string | null): string | undefined {
   const text = typeof body === "string" || body === null ? body : body[0] === 0x70 ? decodeUtf8(body) : null;
   if (!text?.startsWith("payload=") || text.includes("&")) return undefined;
-  return new URLSearchParams(text).get("payload")!;
+  // With millions of plus signs, the parser would need forty times the memory of the text.
+  const spaced = Buffer.from(text).map((byte) => (byte === 0x2b ? 0x20 : byte));
+  return new URLSearchParams(spaced.toString()).get("payload")!;
 }

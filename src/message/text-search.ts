@@ -71,7 +71,7 @@ function patternOf(forms: readonly string[], other: (character: string) => strin
   };
   return new RegExp(
     [...new Set(forms)]
-      .map((form) => form.replace(/ +(?:\++ +){2,}| +|'+|"+|\++|:+|\?+|[^]/gu, partOf))
+      .map((form) => form.replace(/ +(?:(?:[^\S ]|\+)+ +){2,}| +|'+|"+|\++|:+|\?+|[^]/gu, partOf))
       .join("|"),
     "iu",
   );

@@ -171,7 +171,7 @@ test("a route holds one large AS4 request in memory at a time, and a small one d
 });
 
 test("a search that alternates spaces and plus signs ends, and finds its text", () => {
-  const text = `a${" +".repeat(20)} z`;
+  const text = `a${" + \t".repeat(20)} z`;
   assert.equal(textSearch(text)({ payload: `a${"+".repeat(200)}` }), "absent");
   assert.equal(textSearch(text)({ payload: JSON.stringify({ text }) }), "found");
 });

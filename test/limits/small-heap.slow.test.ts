@@ -43,3 +43,10 @@ test("a page and a diff do not indent a payload that would grow many times over"
   assert.equal((await answersOf("page"))["indented"], 191_001);
   assert.ok(Number((await answersOf("diff"))["indented"]) < 400_000);
 });
+
+test("a form with twelve million plus signs is read", async () => {
+  const program = `const { formPayload } = await import("${import.meta.dirname}/../../src/message/form-payload.ts");
+    console.log(formPayload("payload=" + "a+".repeat(12e6)).slice(0, 3))`;
+  const { stdout } = await promisify(execFile)(process.execPath, ["--max-old-space-size=256", "-e", program]);
+  assert.equal(stdout, "a a\n");
+});
