@@ -74,6 +74,9 @@ export interface GivenDefinition<
    * pool that your application has already. The consumer never ends that.
    *
    * @remarks
+   * Two more connections, outside the pool, listen for new work and delete old ids. While a `pg` pool is full, up to four more briefly store
+   * webhooks and look for problems. If connections stop answering, a few more may find out why.
+   *
    * On a pool that you share with the inbox:
    * - Your type parsers and `DateStyle` apply to the statements of handlers. Your hooks also run for the inbox's connections outside the
    *   pool.
@@ -113,10 +116,12 @@ export interface GivenDefinition<
    * - Prisma 8: It sets `DateStyle` before each transaction and leaves it so, which does not affect other clients of PgBouncer. With `url`,
    *   the inbox cannot see the size of its pool, so a route does not grow beyond `lanes`.
    * - Drizzle: If its postgres.js client has `transform` or `fetch_types: false`, handlers run on the inbox's client, with a warning.
-   * - Kysely: `inflightQueryAbortStrategy: "cancel query"` fails.
+   * - Kysely: `inflightQueryAbortStrategy: "cancel query"` fails. `log` and `onCreateConnection` do not apply, so configure the pool instead.
    * - Knex: `executionPromise` stays pending after a rollback.
    * - Sequelize with `useCLS`: After a rollback or a timeout, the handler's later queries fail, except those of a second `Sequelize`.
-   * - Drizzle, Knex, Kysely and postgres.js: A COPY stream is refused.
+   * - Drizzle, Knex, Kysely and postgres.js: A COPY stream is refused. Any other stream, or a cursor, reads all rows at once.
+   * - In a shared transaction, MikroORM's subscribers of transaction events do not see the handlers' entity managers.
+   * - postgres.js turns a `NULL` in a text array into text. An error in any ORM's after-commit hook is only logged.
    */
   readonly orm?: ((pool: NoInfer<PoolOf<Pool>>, setup: Setup) => Orm | Promise<Orm>) | undefined;
   /**

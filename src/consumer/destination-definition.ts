@@ -31,6 +31,10 @@ export interface RouteDestination<Routes = string> extends WithFailureRoute<Rout
   /**
    * The route that gets each effect as a message when it is due, with the effect's id, tenant and key. The route's `validate` gives the
    * effect's `json` its type, and `outbox.send` checks it.
+   *
+   * @remarks
+   * The message waits only for stored messages of its consumer with the same tenant and key, so not for a quarantined delivery whose key could not
+   * be read. With `decodeJsonValues`, the stored key is the encoded one. Effects of one key that are due at once run in the order of their `time`.
    */
   readonly route: Routes;
 }

@@ -188,7 +188,8 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
    * - The handler has at most 64 different statements, of up to 20,000 characters each.
    *
    * The inbox checks each message's statements, and checks the tables again before each shared commit. If a statement does not qualify, the
-   * handler runs again in its own transaction, without using an attempt.
+   * handler runs again in its own transaction, without using an attempt. The check misses two differences: a statement that reads the inbox's
+   * tables sees the other messages' ids, and one that casts the text `now` from a column to a time gets the start of the shared transaction.
    *
    * Sharing always has these side effects:
    * - Logical replication and `xmin` show one transaction for many messages.

@@ -122,6 +122,8 @@ const someTopicIds: Rule = (ids, field) => {
  * @remarks
  * Not every duplicate runs the handler. `accept` stores each id once, and returns `duplicate` after that message is
  * applied. A duplicate that arrives while the same process is handling an earlier delivery shares its outcome.
+ * If a webhook must be stored while a handler runs for another event with its id, later webhooks with its key can overtake it, and an older
+ * state can win. So give each event its own id.
  */
 export const idempotent = (): IdempotentProtection => ({ kind: "idempotent" });
 

@@ -41,7 +41,7 @@ const pollMs = 200;
 const pauseAfterMs = 1_000;
 const commitAnswerMs = 2_000;
 const leaveMs = 15_000;
-// A member counts as having left after this long without a rebalance. A slow broker can need longer: see docs/reference/limits.md.
+// A member counts as having left after this long without a rebalance. A slow broker can need longer.
 const quietMs = 1_000;
 // With 4 MiB, a run was a sixth slower and took 20 MB less.
 const mostQueuedKilobytes = 16_384;

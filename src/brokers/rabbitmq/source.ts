@@ -41,6 +41,9 @@ export interface RabbitmqSource extends Source {
  * - It also holds one message of a quorum queue that expires. RabbitMQ counts another delivery of that message at each
  *   restart, and each time that `consumer_timeout` passes.
  * - It unsubscribes from any other quorum queue.
+ *
+ * A quorum queue puts a returned message behind those that were returned earlier. That can reorder a held message. Without a fixed `prefetch`, it can
+ * also reorder if a process is killed before it has received all returned messages, or at a restart after half of a message's delivery limit.
  */
 export function rabbitmq(options: RabbitmqOptions): RabbitmqSource {
   const settings = rabbitmqSettings(options);

@@ -71,7 +71,15 @@ export interface ReplayTarget {
   readonly appliedBy: readonly string[] | undefined;
 }
 
-/** The consumer name of a version of a projection: `defineConsumer({ name: projection("balances", 3), … })`. Throws `invalid-option`. */
+/**
+ * The consumer name of a version of a projection: `defineConsumer({ name: projection("balances", 3), … })`. Throws `invalid-option`.
+ *
+ * @remarks
+ * Two versions share an effect if it has the same `id`, or without an `id`, the same position among a message's effects. If both request it at
+ * once, it can be sent twice above `read committed`, or if one consumer has no `@` in its name. Give both one `outbox.producer`, and each effect an `id`.
+ * Let only one version call `outbox.replace`, because the slower one can bring back an older effect if it handles many messages in one call, or is
+ * over 1,000 replacements behind. A `send` of a cancelled id does nothing if another version has requested it, or if you set `outbox.producer`.
+ */
 export function projection(name: string, version: number): string {
   checkConsumer("projection", name);
   aWholeNumber(1, 2_147_483_647)(version, "version");
