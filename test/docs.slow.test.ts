@@ -111,7 +111,7 @@ test("the examples of the pages on webhooks, effects and NestJS have all their i
   const pages = ["http", "sources/webhooks", "advanced/effects", "advanced/destinations", "advanced/nestjs"];
   const examples = pages.flatMap((page) => examplesOf(`docs/${page}.md`));
   examples.push(examplesOf("docs/advanced/later.md")[0]!);
-  assert.ok(examples.length >= 12);
+  assert.ok(examples.length >= 11);
   assert.deepEqual(compileErrors([...examples, examplesOf("docs/outbox.md").join("\n")]), []);
 });
 

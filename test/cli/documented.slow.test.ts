@@ -25,6 +25,36 @@ const commands = [...page.matchAll(/^```sh\n([\s\S]*?)^```/gm)].flatMap(([, text
     .filter((line) => line !== ""),
 );
 
+/** The module that docs/quarantine.md describes in words. */
+const consumer = `import pg from "pg";
+import { defineConsumer, formats, PermanentError } from "transactional-inbox";
+
+type Payment = { account: string; amount: number };
+
+export const prepare = (db: pg.Pool) =>
+  db.query("create table if not exists account (id text primary key, balance bigint)");
+
+export default defineConsumer({
+  name: "accounting",
+  pool: (url) => new pg.Pool({ connectionString: url }),
+  retry: { maxAttempts: 2, delayMs: 100 },
+  lanes: 1,
+  routes: {
+    payments: {
+      format: formats.json({ producer: "shop", idPath: "/id", keyPath: "/account" }),
+      async handler(message, { tx }) {
+        const { account, amount } = message.json() as Payment;
+        const { rowCount } = await tx.query(
+          "update account set balance = balance + $1 where id = $2",
+          [amount, account],
+        );
+        if (rowCount === 0) throw new PermanentError(\`no account \${account}\`);
+      },
+    },
+  },
+});
+`;
+
 const payments = [
   { id: "p-1", account: "a", amount: 5 },
   { id: "p-2", account: "17", amount: 1 },
@@ -51,13 +81,12 @@ test("every command of docs/quarantine.md does what the page says", { timeout: 1
   const { url, schema, pool } = await testDatabase(t);
   const directory = mkdtempSync(join(tmpdir(), "inbox-docs-"));
   onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
-  const [handler = ""] = examplesOf("docs/quarantine.md");
   const [encrypting = ""] = examplesOf("docs/operations/encryption.md");
   const moduleOf = (example: string): string =>
     example
       .replace('"pg"', JSON.stringify(import.meta.resolve("pg")))
       .replace("defineConsumer({", `defineConsumer({ schema: "${schema}",`);
-  writeFileSync(join(directory, "consumer.ts"), moduleOf(handler));
+  writeFileSync(join(directory, "consumer.ts"), moduleOf(consumer));
   writeFileSync(join(directory, "billing.ts"), moduleOf(encrypting));
   const file = join(directory, "payments.ndjson");
   writeFileSync(file, linesOf(payments));
@@ -124,7 +153,6 @@ test("the functions of docs/operations/repairs.md do what the page says", { time
   await installInbox(database);
   const store = postgres(database.pool, { schema: database.schema });
   for (const id of ["p-2", "p-3"]) await put(store, id, { payload: '{"card":{"number":"4111"}}' });
-  const [consumer = ""] = examplesOf("docs/quarantine.md");
   const [program = ""] = examplesOf("docs/operations/repairs.md");
   const example =
     consumer.replace("export default", "const declared =") +

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { exampleFile } from "../brokers/documented-programs.ts";
 import { testQueue } from "../brokers/rabbitmq/support.ts";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 
-const [toQueue, announcing] = examplesOf("docs/advanced/dead-letters.md") as [string, string];
+const toQueue = exampleFile("recipes/dead-letter-queue.ts");
+const [announcing = ""] = examplesOf("docs/advanced/dead-letters.md");
 
 async function run(t: TestContext, example: string, rest: string, env: Record<string, string> = {}) {
   const database = await exampleDatabase(t);

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { json as readJson } from "node:stream/consumers";
 import test, { type TestContext } from "node:test";
 import { promisify } from "node:util";
@@ -64,7 +63,6 @@ test("examples/dunning mails a reminder that is due, begins its nightly job, and
 
 const page = "docs/advanced/later.md";
 const [reminding, compensating, nightly] = guidePrograms(root).filter(({ place }) => place.startsWith(page));
-const testOfPage = /^```js\n([^]*?)^```/m.exec(readFileSync(join(root, page), "utf8"))![1]!;
 
 /** Runs a program of the guide, and then `steps` with a kit. Returns what the statement `result` finds, as JSON. */
 async function runGuide(t: TestContext, program: string, steps: string, result: string): Promise<string> {
@@ -87,8 +85,18 @@ async function runGuide(t: TestContext, program: string, steps: string, result: 
   return (await runExample(t, await testDatabase(t), "later", code, env)).trim();
 }
 
-test("the test of docs/advanced/later.md passes", async (t) => {
-  assert.equal(await runGuide(t, reminding!.code, testOfPage, "select fee from invoice"), '[{"fee":5}]');
+test("the reminder of docs/advanced/later.md goes out after three days", async (t) => {
+  const steps = `
+    const email = (effect) => sent(mails.push(effect.json()));
+    const relay = await kit.use(billing.with({ destinations: { email } }));
+    const created = Math.floor(kit.now().getTime() / 1000);
+    const json = { id: "evt_1", type: "invoice.payment_failed", created, data: { object: { id: "in_1" } } };
+    await kit.webhook(relay.route("stripe"), { json });
+    await kit.advance("2d", { relay });
+    assert.deepEqual(mails, []);
+    await kit.advance("2d", { relay });
+    assert.deepEqual(mails, [{ invoice: "in_1" }]);`;
+  assert.equal(await runGuide(t, reminding!.code, steps, "select fee from invoice"), '[{"fee":5}]');
 });
 
 test("the failure route of docs/advanced/later.md takes the fee back when the email expires", async (t) => {

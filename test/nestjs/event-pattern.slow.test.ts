@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { transform } from "esbuild";
+import { exampleFile } from "../brokers/documented-programs.ts";
 import { testTopic } from "../brokers/kafka/support.ts";
-import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
+import { exampleDatabase, runExample } from "../support/run-example.ts";
 
-test("the @EventPattern of docs/advanced/nestjs.md gets a failed payment again, and applies a copy once", async (t) => {
+test("the @EventPattern of examples/recipes gets a failed payment again, and applies a copy once", async (t) => {
   const at = await testTopic(t);
   if (at === undefined) return;
   await at.publish(
@@ -15,9 +16,7 @@ test("the @EventPattern of docs/advanced/nestjs.md gets a failed payment again, 
   await database.pool.query(
     "create sequence tries; alter table account add check (nextval('tries') > 1) not valid",
   );
-  const controller = examplesOf("docs/advanced/nestjs.md").find((example) =>
-    example.includes("@EventPattern"),
-  )!;
+  const controller = exampleFile("recipes/nestjs-event-pattern.ts");
   const client = JSON.stringify({ brokers: at.brokers });
   const program = `
     import "reflect-metadata";

@@ -156,14 +156,14 @@ for (const kind of brokers) {
   });
 }
 
-test("the archive of docs/operations/replay.md is replayed", async (t) => {
+test("an archive is replayed as the changelog says", async (t) => {
   const { inboxOf, recipe, balance, module } = await service(t);
   const payments = [1, 2, 3, 4, 5].map((n) => paying(`p-${n}`, "a", n));
   await inboxOf("archive").accept(
     payments.map((one) => ({ producer: "shop", id: one.id, payload: JSON.stringify(one) })),
   );
   assert.match(
-    await recipe(["operations/replay.md", "--stored archive"], { "accounting.ts": module }),
+    await recipe(["../CHANGELOG.md", "--stored archive"], { "accounting.ts": module }),
     /5 applied/,
   );
   assert.equal(await balance(), 15);

@@ -21,7 +21,7 @@ describe("old effects that fail again and again leave others a share of", { conc
       test(`${name}${batches ? ", with batches" : ""}`, async (t) => {
         const place = await testOutbox(t);
         const bad = ["a", "b", "c", "d"].map((key) => effect(`bad-${key}`, { key }));
-        // docs/reference/limits.md: a long line behind a failing effect can still hold others up under `max`.
+        // src/relay/rate-limit.ts: a long line behind a failing effect can still hold others up under `max`.
         const length = "maxPerTenant" in rateLimit ? 800 : 1;
         const behind = Array.from({ length }, (_, n) => effect(`behind-${n}`, { key: "abcd"[n % 4] }));
         const good = [0, 1, 2].map((n) => effect(`good-${n}`, { key: "good" }));

@@ -3,13 +3,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { differenceKinds } from "../../../src/operate/reconcile/difference.ts";
-import { examplesOf, runExample } from "../../support/run-example.ts";
-import { brokerModule, withModule } from "../../brokers/documented-programs.ts";
+import { runExample } from "../../support/run-example.ts";
+import { brokerModule, exampleFile, withModule } from "../../brokers/documented-programs.ts";
 import { ledgerCase } from "./ledger-case.ts";
 
 const page = "docs/operations/reconcile.md";
 const example = withModule(
-  examplesOf(page)[0]!.replace('import pg from "pg";', ""),
+  exampleFile("recipes/reconcile-query.ts").replace("../nestjs/", "./").replace('import pg from "pg";', ""),
   brokerModule("rabbitmq"),
 );
 

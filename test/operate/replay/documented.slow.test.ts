@@ -61,8 +61,8 @@ test("every command of docs/operations/replay.md does what the page says", async
   onTestEnd(t, () => process.chdir(back));
   const commands = [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)]
     .flatMap(([, block = ""]) => block.split("\n"))
-    // See test/history/commands for the history, and recipes.slow.test.ts for an archive.
-    .filter((line) => line !== "" && !/--history|--stored/.test(line));
+    // See test/history/commands for the history.
+    .filter((line) => line !== "" && !line.includes("--history"));
   assert.equal(commands.length, 6);
   const outputs: string[] = [];
   for (const line of commands) {

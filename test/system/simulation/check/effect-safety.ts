@@ -159,7 +159,7 @@ function failuresAmongSuccesses(
     const name = effectName(effect);
     if (status === 200) failedSinceSuccess.clear();
     if (status === 200 || status === 429 || status === 0 || failedSinceSuccess.has(name)) continue;
-    // An answer that looks like an outage uses an attempt only right after a success (docs/reference/limits.md).
+    // An answer that looks like an outage uses an attempt only right after a success (src/relay/destination.ts).
     if (failedSinceSuccess.add(name).size <= (status === 403 || status === 502 ? 1 : 4))
       failures.set(name, { effect, count: (failures.get(name)?.count ?? 0) + 1 });
   }
