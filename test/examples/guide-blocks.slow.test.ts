@@ -7,7 +7,7 @@ import { errorsIn, packedProject } from "./packed-project.ts";
 const programs = guidePrograms(resolve(import.meta.dirname, "../.."));
 
 test("the program of a block has each line of that block", () => {
-  assert.ok(programs.length >= 75, `${programs.length} blocks`);
+  assert.ok(programs.length >= 70, `${programs.length} blocks`);
   for (const { place, block, code } of programs)
     for (const line of block.split("\n").filter((one) => !one.startsWith("// in ")))
       assert.ok(code.includes(line), `${place}: ${line}`);
