@@ -137,6 +137,10 @@ export async function onlyValue<Value>(rows: Promise<readonly unknown[]>): Promi
   return Object.values(row ?? {})[0] as Value;
 }
 
+/** The texts in one column of a statement's rows. */
+export const columnOf = async (name: string, rows: Promise<readonly unknown[]>): Promise<string[]> =>
+  (await rows).map((row) => (row as Record<string, string>)[name]!);
+
 /** Makes a function that runs one statement with settings of its own, and adds `mark` to that statement. */
 const queryWith =
   (settings: string, mark = "") =>

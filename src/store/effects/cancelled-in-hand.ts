@@ -1,4 +1,4 @@
-import { queryByIndex, type StoreCore } from "../connection.ts";
+import { columnOf, queryByIndex, type StoreCore } from "../connection.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 
 /** By the primary key. The table is empty, except from a cancellation to the next take. */
@@ -6,8 +6,5 @@ const cancelledSql = `select c.position::text as "position" from inbox.cancellat
 
 /** Resolves with the positions of the effects that were cancelled while a relay had them in hand. */
 export async function cancelledInHand(store: StoreCore, destination: string): Promise<readonly string[]> {
-  const rows = await queryByIndex<{ readonly position: string }>(store, cancelledSql, [
-    destinationQueue(destination),
-  ]);
-  return rows.map(({ position }) => position);
+  return columnOf("position", queryByIndex(store, cancelledSql, [destinationQueue(destination)]));
 }

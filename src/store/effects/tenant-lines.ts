@@ -1,7 +1,7 @@
 // A tenant that is over its rate limit gets a line: its effects are scheduled far ahead, out of the way of other tenants, and relays
 // make the first few due. The far time matters only if no relay does that any more, because the limit was removed.
 import { numberArray, textArray } from "../array.ts";
-import { onlyValue, queryByIndex, transaction, type StoreCore } from "../connection.ts";
+import { columnOf, onlyValue, queryByIndex, transaction, type StoreCore } from "../connection.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 
 /** Of a producer at the destination `$1`. By producer_slots_pkey. */
@@ -117,8 +117,7 @@ export async function holdBack(
     Math.ceil(most / waitsMs.size),
     producer,
   ];
-  const rows = await queryByIndex<{ tenant: string }>(store, holdSql, values);
-  return rows.map(({ tenant }) => tenant);
+  return columnOf("tenant", queryByIndex(store, holdSql, values));
 }
 
 /** A relay, and the `lineOf` of each effect in its hand. */

@@ -1,4 +1,4 @@
-import { query, queryByIndex, type StoreCore } from "../connection.ts";
+import { columnOf, query, queryByIndex, type StoreCore } from "../connection.ts";
 import { numberArray, textArray } from "../array.ts";
 import { waitingColumns, type WaitingRow } from "../queue/list-waiting.ts";
 import { comparable } from "../safe-text.ts";
@@ -27,10 +27,7 @@ select d.digest
 export const knownDigests = async (
   store: StoreCore,
   digests: readonly string[],
-): Promise<readonly string[]> =>
-  (await queryByIndex<{ readonly digest: string }>(store, knownSql, [textArray(digests)])).map(
-    ({ digest }) => digest,
-  );
+): Promise<readonly string[]> => columnOf("digest", queryByIndex(store, knownSql, [textArray(digests)]));
 
 /** By primary key, backwards. Comparing long payloads would take too long. */
 const likelySql = `

@@ -1,7 +1,7 @@
 // An index of the history has keys and types as they are stored. It can only lead to a decoded value by the ways in which its JSON may begin.
 import { maxKeyBytes } from "../../message/limits.ts";
 import { textArray } from "../array.ts";
-import { queryByIndex, type StoreCore } from "../connection.ts";
+import { columnOf, queryByIndex, type StoreCore } from "../connection.ts";
 import { decodesTo } from "../decoded-values.ts";
 
 /**
@@ -39,9 +39,5 @@ export async function encodedForms(
     ({ index }) => `"${value.slice(0, index)}\\`,
   );
   const beginnings = textArray([`"${value}"`, `${value}}`, `${value},`, ...escaped]);
-  const rows = await queryByIndex<{ readonly stored: string }>(store, formsSql(`h.message_${part}`), [
-    value,
-    beginnings,
-  ]);
-  return rows.map(({ stored }) => stored);
+  return columnOf("stored", queryByIndex(store, formsSql(`h.message_${part}`), [value, beginnings]));
 }

@@ -5,6 +5,7 @@ import {
   type Connection,
   type StoreCore,
   type StoreFacts,
+  columnOf,
 } from "../connection.ts";
 import { inSchema } from "../in-schema.ts";
 import { claimedFrom, type NotNew } from "../ledger/claim.ts";
@@ -84,10 +85,6 @@ export const acceptHoldingKeys = (
     const notNew = await acceptIn(connection, name, lockTimeoutMs, messages);
     const known = new Set(notNew.map(({ digest }) => digest));
     const digests = messages.flatMap(({ digest }) => (known.has(digest) ? [] : [digest]));
-    const held = await connection.rows<{ readonly position: string }>(holdKeysSql, [hexArray(digests)]);
-    void parkKeys(
-      connection,
-      held.map(({ position }) => position),
-    );
+    void parkKeys(connection, await columnOf("position", connection.rows(holdKeysSql, [hexArray(digests)])));
     return notNew;
   });

@@ -1,5 +1,12 @@
 import { nullableNumberArray, numberArray, textArray } from "../array.ts";
-import { onlyValue, query, queryCommitted, type Connection, type StoreCore } from "../connection.ts";
+import {
+  onlyValue,
+  query,
+  queryCommitted,
+  type Connection,
+  type StoreCore,
+  columnOf,
+} from "../connection.ts";
 import { ownSlots } from "../effects/producers.ts";
 import { destinationPausedSql } from "./pauses.ts";
 import { destinationQueue } from "./queue-name.ts";
@@ -62,14 +69,16 @@ export async function saveBreakers(
   queue: string,
   rows: readonly StoredBreaker[],
 ): Promise<readonly string[]> {
-  const saved = await queryCommitted<{ readonly name: string }>(store, saveSql, [
-    queue.startsWith(">") ? await onlyValue(query(store, `select ${queueSql}`, [queue])) : queue,
-    textArray(rows.map(({ name }) => name)),
-    numberArray(rows.map(({ version }) => version)),
-    nullableNumberArray(rows.map(({ pausedForMs }) => pausedForMs)),
-    textArray(rows.map(({ state }) => state)),
-  ]);
-  return saved.map(({ name }) => name);
+  return columnOf(
+    "name",
+    queryCommitted(store, saveSql, [
+      queue.startsWith(">") ? await onlyValue(query(store, `select ${queueSql}`, [queue])) : queue,
+      textArray(rows.map(({ name }) => name)),
+      numberArray(rows.map(({ version }) => version)),
+      nullableNumberArray(rows.map(({ pausedForMs }) => pausedForMs)),
+      textArray(rows.map(({ state }) => state)),
+    ]),
+  );
 }
 
 /** The rows `b` of all producers at the destination whose queue is `$1`. */

@@ -1,5 +1,5 @@
 import { textArray } from "../array.ts";
-import { queryOften, type StoreCore } from "../connection.ts";
+import { columnOf, queryOften, type StoreCore } from "../connection.ts";
 
 const ofSource = `from inbox.waiting w
                  where w.queue = $1::text and w.source = n.name and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')`;
@@ -31,7 +31,4 @@ export const dueSources = async (
   store: StoreCore,
   consumer: string,
   among: readonly string[],
-): Promise<readonly string[]> =>
-  (await queryOften<{ readonly name: string }>(store, dueSql, [consumer, textArray(among)])).map(
-    ({ name }) => name,
-  );
+): Promise<readonly string[]> => columnOf("name", queryOften(store, dueSql, [consumer, textArray(among)]));

@@ -1,10 +1,11 @@
 // The lifetimes of waiting effects, for a resend. No index has them, because only a person's command asks.
 import { numberArray } from "../array.ts";
-import { query, type StoreCore } from "../connection.ts";
+import { columnOf, query, type StoreCore } from "../connection.ts";
 import { findByWireId } from "../explain/by-wire-id.ts";
 import type { NamedEffect } from "../history/resend-effects.ts";
 import { databaseTime } from "../replay/find-records.ts";
 import { filterValues, isDelayed, matchesFilter, type WaitingFilter } from "./list-waiting.ts";
+import { chunksOf } from "../../util/in-parallel.ts";
 
 /** Effects of a destination that would enter a history, or that of `consumer`. `messageId` may be the id that a receiver quotes. */
 interface Filter extends WaitingFilter {
@@ -60,9 +61,7 @@ export async function endingSoon(
 ): Promise<readonly string[]> {
   const until = new Date(filter.until.getTime() + spanMs);
   const values = await valuesOf(store, { ...filter, since: filter.until, until });
-  return (await query<{ readonly position: string }>(store, endingSql, values)).map(
-    ({ position }) => position,
-  );
+  return columnOf("position", query(store, endingSql, values));
 }
 
 /** By primary key. A row that a relay has locked is left out, not waited for. */
@@ -83,7 +82,7 @@ export async function extendLifetimes(
 ): Promise<number> {
   const until = new Date((await databaseTime(store)).getTime() + lifetimeMs).toISOString();
   let total = 0;
-  for (let at = 0; at < positions.length; at += 1_000)
-    total += (await query(store, extendSql, [numberArray(positions.slice(at, at + 1_000)), until])).length;
+  for (const part of chunksOf(positions, 1_000))
+    total += (await query(store, extendSql, [numberArray(part), until])).length;
   return total;
 }

@@ -21,14 +21,16 @@ export async function putBackRetries(
   await queryCommitted(store, putBackSql, [numberArray(positions), delayMs]);
 }
 
-/** By primary key. Another worker may have run a message since, and its handler may have asked for a delay. An effect may be waiting for its rate limit. */
-const recallSql = `
+/** Makes the rows `$1` due now, if they are not yet and meet the condition. By primary key. */
+const dueNowSql = (condition: string): string => `
 update inbox.waiting w set due_at = statement_timestamp()
  where w.position = any (array(select o.position from inbox.waiting o
                                 where o.position = any (array(select unnest($1::text::bigint[])))
-                                  and o.due_at > statement_timestamp() and o.last_code || '' = $2::text
-                                  and o.due_at is distinct from o.held_until
+                                  and o.due_at > statement_timestamp() and ${condition}
                                   for update skip locked))`;
+
+/** Another worker may have run a message since, and its handler may have asked for a delay. An effect may be waiting for its rate limit. */
+const recallSql = dueNowSql("o.last_code || '' = $2::text and o.due_at is distinct from o.held_until");
 
 /** Makes messages that were put back due now, if their last failure still has this code. */
 export const recallRetries = (store: StoreCore, positions: readonly string[], code: string): Promise<void> =>
@@ -39,13 +41,8 @@ export const recallRetries = (store: StoreCore, positions: readonly string[], co
     ]);
   });
 
-/** By primary key. Another relay may have tried an effect since, and then its time is a backoff. */
-const callBackSql = `
-update inbox.waiting w set due_at = statement_timestamp()
- where w.position = any (array(select o.position from inbox.waiting o
-                                where o.position = any (array(select unnest($1::text::bigint[])))
-                                  and o.due_at > statement_timestamp() and o.due_at = o.put_off_until
-                                  for update skip locked))`;
+/** Another relay may have tried an effect since, and then its time is a backoff. */
+const callBackSql = dueNowSql("o.due_at = o.put_off_until");
 
 /** Makes effects due now that a relay has put off because their recipient was busy or paused. */
 export const callBackEffects = (store: StoreCore, positions: readonly string[]): Promise<void> =>

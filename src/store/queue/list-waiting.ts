@@ -1,5 +1,5 @@
 import { numberArray } from "../array.ts";
-import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
+import { columnOf, onlyValue, query, transaction, type StoreCore } from "../connection.ts";
 import { sealedOverhead } from "../sealer.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
@@ -303,13 +303,7 @@ export const recallPutOff = (
   tenant: string | undefined,
 ): Promise<void> =>
   transaction(store, async (connection) => {
-    const rows = await connection.rows<{ readonly position: string }>(recallSql, [
-      destinationQueue(destination),
-      tenant,
-    ]);
-    if (rows.length > 0)
-      await lookAgain(
-        connection,
-        rows.map(({ position }) => position),
-      );
+    const recalled = connection.rows(recallSql, [destinationQueue(destination), tenant]);
+    const positions = await columnOf("position", recalled);
+    if (positions.length > 0) await lookAgain(connection, positions);
   });

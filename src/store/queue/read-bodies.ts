@@ -2,7 +2,7 @@ import { receiveMessage, withOrigin } from "../../message/create-message.ts";
 import type { Received } from "../../message/message.ts";
 import { restoredOrigin } from "../../message/origin.ts";
 import { textArray } from "../array.ts";
-import { query, type StoreCore } from "../connection.ts";
+import { columnOf, query, type StoreCore } from "../connection.ts";
 import { storedBody, type BodyRow } from "../sealer.ts";
 
 /** The second payload of a conflict is not what its id means, so it is left out. */
@@ -60,10 +60,7 @@ export interface StoredMessage {
 export const readSources = async (
   store: StoreCore,
   { consumer, quarantined = false }: StoredRange,
-): Promise<readonly string[]> =>
-  (await query<{ readonly source: string }>(store, sourcesSql, [consumer, quarantined])).map(
-    ({ source }) => source,
-  );
+): Promise<readonly string[]> => columnOf("source", query(store, sourcesSql, [consumer, quarantined]));
 
 /** Reads the stored messages of a consumer, oldest first. */
 export async function* readBodies(

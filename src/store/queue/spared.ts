@@ -1,4 +1,4 @@
-import { query, transaction, type StoreCore } from "../connection.ts";
+import { columnOf, query, transaction, type StoreCore } from "../connection.ts";
 import { lookAgain } from "./parked.ts";
 
 const isSpared = "w.queue = $1::text and w.state = 'scheduled' and w.last_code = 'consumer-failing'";
@@ -39,11 +39,7 @@ export const recallSpared = (
   { source, most }: { readonly source: string; readonly most: number },
 ): Promise<number> =>
   transaction(store, async (connection) => {
-    const rows = await connection.rows<{ readonly position: string }>(recallSql, [consumer, source, most]);
-    if (rows.length > 0)
-      await lookAgain(
-        connection,
-        rows.map(({ position }) => position),
-      );
-    return rows.length;
+    const positions = await columnOf("position", connection.rows(recallSql, [consumer, source, most]));
+    if (positions.length > 0) await lookAgain(connection, positions);
+    return positions.length;
   });

@@ -1,5 +1,5 @@
 import { textArray } from "../array.ts";
-import { query, type Connection, type StoreCore } from "../connection.ts";
+import { columnOf, query, type Connection, type StoreCore } from "../connection.ts";
 
 /**
  * A few probes for each queue, by `waiting_ready`, `waiting_later` and `effect_bundle_pkey`: a relay asks up to 40 times a
@@ -17,8 +17,7 @@ export async function withWork(
   queues: readonly string[],
   fromMarks: boolean,
 ): Promise<readonly string[]> {
-  const rows = await query<{ readonly queue: string }>(store, withWorkSql, [textArray(queues), fromMarks]);
-  return rows.map(({ queue }) => queue);
+  return columnOf("queue", query(store, withWorkSql, [textArray(queues), fromMarks]));
 }
 
 /** The same in a transaction. */
@@ -27,6 +26,5 @@ export async function withWorkIn(
   queues: readonly string[],
   fromMarks: boolean,
 ): Promise<readonly string[]> {
-  const rows = await connection.rows<{ readonly queue: string }>(withWorkSql, [textArray(queues), fromMarks]);
-  return rows.map(({ queue }) => queue);
+  return columnOf("queue", connection.rows(withWorkSql, [textArray(queues), fromMarks]));
 }

@@ -1,5 +1,5 @@
 import { hexArray } from "../array.ts";
-import type { Connection } from "../connection.ts";
+import { columnOf, type Connection } from "../connection.ts";
 
 /** A transaction that has applied some of the messages, and the effects that it has requested. */
 export interface Requested {
@@ -66,6 +66,4 @@ select replace(m.digest::text, '-', '') as digest from inbox.ledger m
 
 /** Those of the messages whose transaction has requested an effect. */
 export const withEffects = async (connection: Connection, digests: readonly string[]): Promise<string[]> =>
-  (await connection.rows<{ digest: string }>(withEffectsSql, [hexArray(digests)])).map(
-    ({ digest }) => digest,
-  );
+  columnOf("digest", connection.rows(withEffectsSql, [hexArray(digests)]));
