@@ -75,9 +75,11 @@ const madeHere = new WeakSet<Consumer>();
 /** Whether this copy of the package has made a consumer. Its messages are of another class in any other copy. */
 export const isOfThisCopy = (consumer: Consumer): boolean => madeHere.has(consumer);
 
-/** Returns what a consumer declares, without opening it. */
-export const definitionOf = (consumer: Consumer): ConsumerDefinition =>
-  (consumer as Consumer & Insides)[defining];
+/** Returns what a consumer declares, without opening it. Throws `invalid-option` for any other value. */
+export function definitionOf(consumer: Consumer): ConsumerDefinition {
+  if (!isConsumer(consumer)) throw invalidOption("consumer must be what defineConsumer returns.");
+  return (consumer as Consumer & Insides)[defining];
+}
 
 /** Returns the parts behind a consumer, and opens it if necessary. */
 export const openPartsOf = (consumer: Consumer): Promise<OpenConsumer> =>

@@ -1,6 +1,6 @@
 import type { Pool } from "pg";
 import { makesPool } from "../consumer/check-definition.ts";
-import { definitionOf, isConsumer, type Consumer } from "../consumer/define-consumer.ts";
+import { definitionOf, type Consumer } from "../consumer/define-consumer.ts";
 import type { AnyPool } from "../consumer/definition.ts";
 import { Closers } from "../consumer/setup.ts";
 import { ignore, InboxError, invalidOption } from "../errors.ts";
@@ -26,11 +26,6 @@ const anyTestDatabase = "inbox_(test|certify)_[0-9]{10}_.*";
 const pointAdvice =
   "Give its client kit.url before you import it. For inbox certify, the client must read DATABASE_URL.";
 const ormAdvice = "Its function orm must use the pool or the URL that it gets: (pool, { url }) => ….";
-
-/** Throws `invalid-option` unless `defineConsumer` has made the value. */
-export function checkDeclared(consumer: unknown): void {
-  if (!isConsumer(consumer)) throw invalidOption("consumer must be what defineConsumer returns.");
-}
 
 /**
  * Moves a consumer to the database at `url`, and proves that it is there. `spare` replaces a fixed pool of `pg`. Rejects with `invalid-option`.

@@ -18,7 +18,7 @@ import { importPackage } from "../util/import-package.ts";
 import { tuning } from "../util/tuning.ts";
 import { within } from "../util/within.ts";
 import { notYet, type Answer, type Consumer } from "./consumer.ts";
-import { checkDeclared, onDatabase, refuseStrayClient } from "./on-database.ts";
+import { onDatabase, refuseStrayClient } from "./on-database.ts";
 import { createOutsideCalls } from "./outside-calls.ts";
 import type { PartsIn } from "./samples.ts";
 
@@ -46,9 +46,8 @@ export function routeHere({
   route,
   prepare,
 }: CertifiedRoute): Consumer & { readonly partsIn: PartsIn } {
-  checkDeclared(consumer);
-  consumer.route(route);
   const { routes, keepResults } = definitionOf(consumer);
+  consumer.route(route);
   const parts = routeOf(route, routes[route]!, { keepResults, log: createLog(silent) });
   const needed = injectionOf(parts.definition.handler);
   if (needed !== undefined)

@@ -10,7 +10,7 @@ import type { StoreCore } from "../store/connection.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { migrate } from "../store/schema/install.ts";
 import { KitClock } from "./kit-clock.ts";
-import { checkDeclared, onDatabase, type OnDatabase } from "./on-database.ts";
+import { onDatabase, type OnDatabase } from "./on-database.ts";
 import { takeSnapshot } from "./snapshot.ts";
 import type { WaitingRow } from "./waiting-rows.ts";
 
@@ -40,7 +40,6 @@ export class UsedConsumers {
   async use<Name extends string, Effects extends Addressed>(
     given: Consumer<Name, Effects>,
   ): Promise<Consumer<Name, Effects>> {
-    checkDeclared(given);
     return this.#asked.getOrInsertComputed(given, () => this.#add(given));
   }
 

@@ -139,8 +139,7 @@ function produce(
   { producer, open }: Session,
   { topic, value, key, headers }: OutgoingRecord,
 ): SendFailure | Promise<SendFailure | undefined> {
-  let settle: Slot = ignore;
-  const answer = new Promise<SendFailure | undefined>((resolve) => (settle = resolve));
+  const { promise: answer, resolve: settle } = Promise.withResolvers<SendFailure | undefined>();
   open.add(settle);
   try {
     const list = Object.entries(headers).map(([name, text]) => ({ [name]: Buffer.from(text) }));
@@ -160,10 +159,4 @@ const behind: SendFailure = {
 };
 
 const drop = (producer: Producer): Promise<void> =>
-  new Promise((resolve) => {
-    try {
-      producer.disconnect(flushMs, resolve);
-    } catch {
-      resolve();
-    }
-  });
+  new Promise<void>((resolve) => producer.disconnect(flushMs, resolve)).catch(ignore);

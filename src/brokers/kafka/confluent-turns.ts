@@ -19,14 +19,8 @@ export class Turns {
 
   /** Runs an action when no poll is running. Rejects if it throws. */
   between(action: () => void): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const run = (): void => {
-        try {
-          resolve(action());
-        } catch (error) {
-          reject(error instanceof Error ? error : new Error(String(error)));
-        }
-      };
+    return new Promise((resolve) => {
+      const run = (): void => resolve(Promise.try(action));
       if (this.#polling) this.#waiting.push(run);
       else run();
     });

@@ -8,7 +8,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { setTimeout } from "node:timers/promises";
 import { stoppingResponse } from "../../consumer/service/entrance.ts";
 import { toNodeListener } from "../../webhooks/hosts/node-listener.ts";
-import type { Consumer } from "../../consumer/define-consumer.ts";
+import { type Consumer, definitionOf } from "../../consumer/define-consumer.ts";
 import type { ConsumerChanges } from "../../consumer/definition.ts";
 import type { Addressed } from "../../consumer/destination-definition.ts";
 import { ignore } from "../../errors.ts";
@@ -17,7 +17,7 @@ import { aFlag } from "../../util/options/option-rules.ts";
 import type { Service } from "../../consumer/service/service.ts";
 import { delayAfter } from "../../util/back-off.ts";
 import { forgottenOrm } from "./forgotten-orm.ts";
-import { atCall, bindProviders, declaredBy, providedBy, type Providers } from "./injected.ts";
+import { atCall, bindProviders, providedBy, type Providers } from "./injected.ts";
 import { nestLogger } from "./nest-logger.ts";
 
 /** How long to wait before each new start. */
@@ -80,7 +80,7 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
   get consumer(): Consumer<Name, Effects> {
     if (this.#consumer !== undefined) return this.#consumer;
     const { consumer, run: _, orm, ...changes } = this.#options;
-    const declared = declaredBy(consumer);
+    const declared = definitionOf(consumer);
     const logger = changes.logger ?? declared.logger ?? nestLogger();
     this.#log = createLog(logger);
     const own = bindProviders(consumer, atCall(providedBy(this.#app)));
@@ -117,7 +117,7 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
     void this.consumer;
     const { consumer, orm } = this.#options;
     bindProviders(consumer, providedBy(this.#app));
-    const { orm: declared, routes } = declaredBy(consumer);
+    const { orm: declared, routes } = definitionOf(consumer);
     const mustChoose = (orm ?? declared) === undefined && Object.keys(routes).length > 0;
     const found = mustChoose ? this.#findOrm() : undefined;
     if (found !== undefined) throw forgottenOrm(consumer.name, found);

@@ -1,6 +1,6 @@
 import type { ModuleRef } from "@nestjs/core";
-import { definitionOf, isConsumer, type Consumer } from "../../consumer/define-consumer.ts";
-import type { ConsumerChanges, ConsumerDefinition } from "../../consumer/definition.ts";
+import { definitionOf, type Consumer } from "../../consumer/define-consumer.ts";
+import type { ConsumerChanges } from "../../consumer/definition.ts";
 import type { Addressed, MadeDestination } from "../../consumer/destination-definition.ts";
 import { InboxError, invalidOption } from "../../errors.ts";
 import type { Handler, MessageHandler } from "../../inbox/handler.ts";
@@ -45,7 +45,7 @@ export function bindProviders<Name extends string, Effects extends Addressed>(
   consumer: Consumer<Name, Effects>,
   provide: Provide,
 ): Consumer<Name, Effects> {
-  const { routes: given, destinations = {} } = declaredBy(consumer);
+  const { routes: given, destinations = {} } = definitionOf(consumer);
   // Routes that share a handler still share it afterwards.
   const all = Object.values(given).map(({ handler }) => handler as Handler);
   const handlers = new Map(all.map((handler) => [handler, boundHandler(handler, provide)]));
@@ -53,12 +53,6 @@ export function bindProviders<Name extends string, Effects extends Addressed>(
     routes: mapValues(given, (route) => ({ ...route, handler: handlers.get(route.handler as Handler) })),
     destinations: mapValues(destinations, (one) => boundDestination(one, provide)),
   } as ConsumerChanges<Effects>);
-}
-
-/** Returns what a consumer declares. Throws `invalid-option` for any other value. */
-export function declaredBy(consumer: Consumer): ConsumerDefinition {
-  if (!isConsumer(consumer)) throw invalidOption("consumer must be what defineConsumer returns.");
-  return definitionOf(consumer);
 }
 
 const mapValues = <Value>(all: Readonly<Record<string, Value>>, change: (value: Value) => unknown): object =>
