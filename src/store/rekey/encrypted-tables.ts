@@ -1,5 +1,5 @@
 import { percentDecoded } from "../../util/percent-decoded.ts";
-import { hexOf } from "../retention/erase.ts";
+import { hexOf } from "../digest-sql.ts";
 import { textMark, type BodyOwner, type Resealer } from "../sealer.ts";
 
 /** A text, as a JSON array has it. */

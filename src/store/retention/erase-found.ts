@@ -8,8 +8,8 @@ import { query, transaction, undone } from "../connection.ts";
 import { insertDecision, type Decider, type NewDecision } from "../quarantine/decision.ts";
 import { comparable } from "../safe-text.ts";
 import { textName } from "../sealer.ts";
+import { among } from "../digest-sql.ts";
 import {
-  among,
   eraseFilters,
   eraseLocked,
   erasing,

@@ -5,6 +5,7 @@ import { printable, showList } from "../../util/show-value.ts";
 import { hexArray, numberArray, textArray } from "../array.ts";
 import { inHandOfCaller, type InHand } from "../built-work.ts";
 import { onlyValue, transaction, undone, type Connection, type StoreCore } from "../connection.ts";
+import { among, hexOf } from "../digest-sql.ts";
 import { lookAgain } from "../queue/parked.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
@@ -53,13 +54,6 @@ export interface Erased {
   /** Set if the database role may not read and update the table `inbox_history`, so that the message may still be there. */
   readonly lacksHistoryRights?: true;
 }
-
-/** Whether a value is in an array parameter. With `= any`, a scan would parse the array again for each row. */
-export const among = (parameter: string, type = "uuid"): string =>
-  `in (select unnest(${parameter}::text::${type}[]))`;
-
-/** A digest as 32 hex digits. */
-export const hexOf = (digest: string): string => `replace(${digest}::text, '-', '')`;
 
 /** Whether a digest is in an array parameter, or a `siblingDigest` of one there. Its first 20 digits are 23 characters. */
 const amongSiblings = (digest: string, parameter: string): string =>

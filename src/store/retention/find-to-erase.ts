@@ -10,7 +10,7 @@ import { effectHistorySources, scanHistory } from "../history/find-history.ts";
 import { unreadableBy, type HistoryEntry, type Unreadable } from "../history/history-row.ts";
 import { comparable } from "../safe-text.ts";
 import { storedBody, type Body, type BodyRow } from "../sealer.ts";
-import { among, hexOf } from "./erase.ts";
+import { among, hexOf } from "../digest-sql.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { decodeJsonValue } from "../../message/formats/json-value.ts";
 import { hasValue, soughtValue } from "../decoded-values.ts";

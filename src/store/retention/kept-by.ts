@@ -1,7 +1,8 @@
 import type { Identity } from "../../message/message.ts";
 import { textArray } from "../array.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
-import { hexOf, mayEraseHistory, storedEffects } from "./erase.ts";
+import { hexOf } from "../digest-sql.ts";
+import { mayEraseHistory, storedEffects } from "./erase.ts";
 import { requestedWith } from "./requested-with.ts";
 
 const isMessage = (row: string): string =>
