@@ -2,6 +2,7 @@ import { queryWithoutSort, type StoreCore } from "../connection.ts";
 import type { QueueStatus } from "../queue/queue-status.ts";
 import { readRouteNames } from "../queue/route-names.ts";
 import { waitingSources } from "../queue/routes.ts";
+import { quarantinedSources } from "../queue/stored-sources.ts";
 import { isTakenBy, runningTakers } from "../queue/unrouted.ts";
 
 /** A name that stored messages carry, but that no known route has and no running process takes. */
@@ -15,20 +16,13 @@ export interface Stray {
   readonly areRoutesKnown: boolean;
 }
 
-/** How many messages of a state are looked at, so that the doctor stays fast. */
+/** How many of the messages behind a key are looked at, so that the doctor stays fast. */
 const mostRead = 10_000;
 
 /** By `waiting_behind`. */
 const behindSql = `
 select distinct w.source as name
   from (select w.source from inbox.waiting w where w.queue = $1::text and w.state = 'behind' limit ${mostRead}) w`;
-
-/** By `quarantine_list`. The oldest entries are the most likely to have a former name. */
-const quarantinedSql = `
-select distinct w.source as name
-  from (select q.position from inbox.quarantine q where q.queue between $1::text and $1::text and q.status = 'open'
-         order by q.queue, q.id limit ${mostRead}) q
- cross join lateral (select w.source from inbox.waiting w where w.position = q.position offset 0) w`;
 
 /** Lists the stray names of the consumers among these queues. A running process of an earlier release may take names that no route has. */
 export async function listStrays(
@@ -46,7 +40,7 @@ export async function listStrays(
       ...(ready + scheduled > 0 ? await waitingSources(store, consumer) : []),
       ...(behind > 0 ? await namesIn(behindSql) : []),
     ];
-    const inQuarantine = quarantined > 0 ? await namesIn(quarantinedSql) : [];
+    const inQuarantine = quarantined > 0 ? await quarantinedSources(store, consumer) : [];
     const areRoutesKnown = routes.all.some((route) => route.consumer === consumer);
     for (const source of [...new Set([...waiting, ...inQuarantine])].sort()) {
       const isTaken = takers.get(consumer)?.some((taker) => isTakenBy(taker, source));
