@@ -33,6 +33,7 @@ test("the commands of docs/operations/retention.md do what the page says", async
   const { url, schema, pool, fill } = await ledgerCase(t);
   await fill([
     { id: "order-17", producer: "shop", at: hoursAgo(1) },
+    { id: "click-1", producer: "clicks", at: hoursAgo(1) },
     { id: "order-18", producer: "shop", at: hoursAgo(24 * 15) },
     { id: "order-19", producer: "shop", at: hoursAgo(24 * 20) },
   ]);
