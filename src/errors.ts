@@ -257,3 +257,12 @@ function denoNetworkCode(message: unknown): string {
 
 /** For `promise.catch(ignore)`, so that a rejection that nothing awaits does not end the process. */
 export const ignore = (): void => undefined;
+
+/** Returns the result of `work`, or `undefined` if it throws. */
+export function unlessThrown<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch {
+    return undefined;
+  }
+}

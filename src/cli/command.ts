@@ -29,6 +29,7 @@ import { ownHistories } from "../store/history/destination-history.ts";
 import type { QueueFilter } from "../store/queue/queue-name.ts";
 import { ownRoutes } from "../store/queue/route-names.ts";
 import { ownHidden } from "../message/hidden.ts";
+import { unlessThrown } from "../errors.ts";
 
 /** A command with the options that all have. `notes` stand below its options, in lines of at most 80 characters. */
 export const command = (name: string, description: string, notes = ""): Command =>
@@ -174,12 +175,8 @@ export function deciderName(io: Io, { by = systemUser(io) }: Pick<DecisionOption
 
 /** The user of the operating system. Empty if it has no name. */
 export function systemUser(io: Io): string {
-  try {
-    return userInfo().username;
-  } catch {
-    // A user id without a name, as in many containers.
-    return io.env["USER"] ?? io.env["LOGNAME"] ?? "";
-  }
+  // A user id may have no name, as in many containers.
+  return unlessThrown(() => userInfo().username) ?? io.env["USER"] ?? io.env["LOGNAME"] ?? "";
 }
 
 /** What is about to happen to how many. */

@@ -1,4 +1,4 @@
-import { InboxError, invalidOption } from "../errors.ts";
+import { InboxError, invalidOption, unlessThrown } from "../errors.ts";
 import { ignoresType } from "../inbox/handlers/ignoring.ts";
 import type { Message } from "../message/message.ts";
 import { refuseOption } from "../util/options/refuse-option.ts";
@@ -80,12 +80,8 @@ export async function historyOfRoute(
 
 /** Whether a route ignores a message, as far as that is known before its handler runs. The inbox reports an `ignore` that throws. */
 export function isIgnoredBy({ ignore }: OpenRoute, handler: unknown, message: Message): boolean {
-  try {
-    // Only the type counts. A dead letter that was ignored would otherwise block its key in a rebuild.
-    return ignore?.(message) === true || ignoresType(handler, message.type);
-  } catch {
-    return false;
-  }
+  // Only the type counts. A dead letter that was ignored would otherwise block its key in a rebuild.
+  return unlessThrown(() => ignore?.(message) === true || ignoresType(handler, message.type)) ?? false;
 }
 
 /** Makes the source, which ends at `until`. Rejects with `replay-refused` if the replay may miss messages. */

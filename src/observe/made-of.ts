@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import type { Message } from "../message/message.ts";
 import { parseRfc3339 } from "../message/rfc3339.ts";
+import { unlessThrown } from "../errors.ts";
 
 /** What an id is made of, if it is not what a producer should choose. */
 export type MadeOf = "ids-from-payload" | "ids-from-offset" | "ids-from-time";
@@ -30,14 +31,10 @@ export function madeOf(message: Message, now: number): MadeOf | undefined {
 function isHash({ id, bytes }: Message): boolean {
   if (bytes === null || bytes.length > mostHashedBytes || id.length < 22 || id.length > 128) return false;
   const digest = Buffer.from(id.replaceAll("-", ""), /^[0-9a-f-]+$/i.test(id) ? "hex" : "base64");
-  try {
-    return (hashes[digest.length] ?? []).some((name) =>
-      hash(name, bytes, "buffer").subarray(0, digest.length).equals(digest),
-    );
-  } catch {
-    // Some systems do not allow MD5.
-    return false;
-  }
+  const fits = (name: string): boolean =>
+    hash(name, bytes, "buffer").subarray(0, digest.length).equals(digest);
+  // Some systems do not allow MD5.
+  return unlessThrown(() => hashes[digest.length]?.some(fits)) ?? false;
 }
 
 /** Only with the partition in front: a bare number may be an order number that counts like the offsets. */

@@ -1,4 +1,4 @@
-import { causes, codeOf, InboxError, isPermanent } from "../errors.ts";
+import { causes, codeOf, InboxError, isPermanent, unlessThrown } from "../errors.ts";
 
 /**
  * A word for why something failed: one of the inbox's error codes, another code such as `40P01`, or the class of the
@@ -36,11 +36,8 @@ function brokerCodeOf(link: unknown): string | undefined {
 /** Whether a code looks like one, and not like a word from a payload. */
 export const isCode = (code: string): boolean => /^[A-Z0-9_]{5,40}$/.test(code);
 
-export function classOf(error: Error): string {
-  try {
-    // Timeouts and cancellations of the platform have one class, and a name each.
-    return String(error instanceof DOMException ? error.name : error.constructor.name).slice(0, 100);
-  } catch {
-    return "Error";
-  }
-}
+// Timeouts and cancellations of the platform have one class, and a name each.
+export const classOf = (error: Error): string =>
+  unlessThrown(() =>
+    String(error instanceof DOMException ? error.name : error.constructor.name).slice(0, 100),
+  ) ?? "Error";

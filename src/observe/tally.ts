@@ -53,25 +53,18 @@ export class Tally {
   }
 
   #seriesOf(metric: Metric, given: readonly string[]): Counted | undefined {
-    let all = this.#series.get(metric);
-    if (all === undefined) this.#series.set(metric, (all = new Map<string, Counted>()));
+    const all = this.#series.getOrInsertComputed(metric, () => new Map());
     const known = all.get(given.join("\0"));
     if (known !== undefined) return known;
     const values = given.map((value, i) => this.#bounded(metric.attributes[i]!, value));
     // The gauges of many names do not add up to one.
     if (metric.type === "gauge" && values.some((value, i) => value !== given[i])) return undefined;
-    const key = values.join("\0");
-    let series = all.get(key);
-    if (series === undefined) {
-      const buckets = Array<number>((metric.buckets?.length ?? -1) + 1).fill(0);
-      all.set(key, (series = { values, value: 0, buckets }));
-    }
-    return series;
+    const buckets = Array<number>((metric.buckets?.length ?? -1) + 1).fill(0);
+    return all.getOrInsert(values.join("\0"), { values, value: 0, buckets });
   }
 
   #bounded(attribute: string, value: string): string {
-    let known = this.#known.get(attribute);
-    if (known === undefined) this.#known.set(attribute, (known = new Set()));
+    const known = this.#known.getOrInsertComputed(attribute, () => new Set());
     if (known.has(value)) return value;
     if (known.size >= maxValues) return other;
     known.add(value);

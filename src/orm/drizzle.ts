@@ -1,4 +1,4 @@
-import { invalidOption } from "../errors.ts";
+import { invalidOption, unlessThrown } from "../errors.ts";
 import { chooseReader, hidesReads, type WithReplicas } from "./drizzle-replicas.ts";
 import { isInHandler } from "./handler-task.ts";
 import { isJoined, plainOf } from "./joined-mark.ts";
@@ -140,13 +140,8 @@ const classes = new WeakMap<Database, TransactionClass | undefined>();
 /** The class of a transaction that Drizzle made, if it gives the same for our arguments. Versions differ in what it takes. */
 function classThatMakes(made: Database, session: Session): TransactionClass | undefined {
   const Transaction = made.constructor as TransactionClass;
-  try {
-    return alike(made, new Transaction(session.dialect, session, session.schema), 3)
-      ? Transaction
-      : undefined;
-  } catch {
-    return undefined;
-  }
+  const isAlike = (): boolean => alike(made, new Transaction(session.dialect, session, session.schema), 3);
+  return unlessThrown(isAlike) ? Transaction : undefined;
 }
 
 function alike(one: unknown, other: unknown, depth: number): boolean {

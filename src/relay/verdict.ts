@@ -1,4 +1,4 @@
-import { codeOf } from "../errors.ts";
+import { codeOf, unlessThrown } from "../errors.ts";
 import { delayAfter } from "../util/back-off.ts";
 import { errorToStore } from "../message/error-text.ts";
 import type { Verdict } from "../store/effects/settle.ts";
@@ -146,9 +146,7 @@ export function undecipherable(taken: TakenMessage, error: Error, settings: Dest
 /** A result can be any value. What cannot be written as JSON is not kept. */
 function resultText(result: unknown): string | undefined {
   if (result === undefined || typeof result === "string") return result;
-  try {
-    return JSON.stringify(result, (_key, part: unknown) => (typeof part === "bigint" ? `${part}` : part));
-  } catch {
-    return undefined;
-  }
+  return unlessThrown(() =>
+    JSON.stringify(result, (_key, part: unknown) => (typeof part === "bigint" ? `${part}` : part)),
+  );
 }

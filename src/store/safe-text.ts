@@ -1,3 +1,5 @@
+import { unlessThrown } from "../errors.ts";
+
 /** How many characters of an error are kept. */
 export const errorLimit = 16_384;
 
@@ -26,13 +28,7 @@ export function safeJson(value: unknown, maxLength = Number.POSITIVE_INFINITY): 
   return safeText(text ?? JSON.stringify(describe(value)), maxLength);
 }
 
-function describe(value: unknown): string {
-  try {
-    return String(value);
-  } catch {
-    return typeof value;
-  }
-}
+const describe = (value: unknown): string => unlessThrown(() => String(value)) ?? typeof value;
 
 /** A limit that someone gave, but at least 1 and at most `most`. */
 export const within = (limit: number, most: number): number => Math.min(Math.max(limit, 1), most);

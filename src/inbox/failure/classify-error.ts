@@ -1,4 +1,4 @@
-import { causes, codeOf, InboxError, isPermanent, readable } from "../../errors.ts";
+import { causes, codeOf, InboxError, isPermanent, readable, unlessThrown } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { DeliverAgainError } from "../../message/outcome.ts";
 import { isRateLimited } from "../../queue/rate-limited.ts";
@@ -151,12 +151,8 @@ const errorClasses: readonly ErrorClass[] = ["permanent", "conflict", "environme
 
 /** A rule that throws, or returns anything but a class, such as `false` or a promise, leaves the error to the built-in rules. */
 function ask(classifier: ErrorClassifier, error: unknown): ErrorClass | undefined {
-  try {
-    const answer = classifier(error);
-    return errorClasses.find((one) => one === answer);
-  } catch {
-    return undefined;
-  }
+  const answer = unlessThrown(() => classifier(error));
+  return errorClasses.find((one) => one === answer);
 }
 
 /** A table has changed under a prepared statement, and the driver prepares it again. */

@@ -1,5 +1,5 @@
 import type { DiscoveryService } from "@nestjs/core";
-import { invalidOption, type InboxError } from "../../errors.ts";
+import { invalidOption, type InboxError, unlessThrown } from "../../errors.ts";
 import { kindOf } from "../../orm/orm.ts";
 
 /** The first provider that is an ORM. */
@@ -9,14 +9,8 @@ export const findOrm = (discovery: DiscoveryService): object | undefined =>
     .map(({ instance }) => instance as object)
     .find(isOrm);
 
-function isOrm(instance: object): boolean {
-  try {
-    return kindOf(instance)?.isOrm(instance) === true;
-  } catch {
-    // Some providers are proxies that work only during a request.
-    return false;
-  }
-}
+/** Some providers are proxies that work only during a request. */
+const isOrm = (instance: object): boolean => unlessThrown(() => kindOf(instance)?.isOrm(instance)) === true;
 
 /** The error for an application that has an ORM, and has not said whether its handlers write through it. */
 export const forgottenOrm = (consumer: string, orm: object): InboxError =>

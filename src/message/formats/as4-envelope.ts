@@ -2,6 +2,7 @@ import { SaxesParser, type SaxesTagNS } from "saxes";
 import type { Fault } from "../check-message.ts";
 import { showValue } from "../../util/show-value.ts";
 import { decodeUtf8, withoutByteOrderMark } from "../utf8.ts";
+import { unlessThrown } from "../../errors.ts";
 
 /** A name and the scheme it belongs to. */
 export interface TypedName {
@@ -99,11 +100,8 @@ export function decodeXml(bytes: Uint8Array): string | undefined {
   const isLittleEndian = bytes[0] === 0xff && bytes[1] === 0xfe;
   const isBigEndian = bytes[0] === 0xfe && bytes[1] === 0xff;
   if (!isLittleEndian && !isBigEndian) return decodeUtf8(bytes);
-  try {
-    return new TextDecoder(isBigEndian ? "utf-16be" : "utf-16le", { fatal: true }).decode(bytes);
-  } catch {
-    return undefined;
-  }
+  const decoder = new TextDecoder(isBigEndian ? "utf-16be" : "utf-16le", { fatal: true });
+  return unlessThrown(() => decoder.decode(bytes));
 }
 
 /** Whether there is a DOCTYPE before the first element. */

@@ -1,4 +1,5 @@
 import { decodeUtf8 } from "../utf8.ts";
+import { unlessThrown } from "../../errors.ts";
 
 /** EDIFACT's names of character sets, and the labels for `TextDecoder`. All others are read as ISO 8859-1. */
 const labels: Readonly<Record<string, string>> = {
@@ -24,11 +25,5 @@ export function edifactDecoder(syntaxIdentifier: string): (bytes: Uint8Array) =>
   const label = Object.hasOwn(labels, syntaxIdentifier) ? labels[syntaxIdentifier] : undefined;
   if (label === undefined) return latin1;
   const decoder = new TextDecoder(label, { fatal: true });
-  return (bytes) => {
-    try {
-      return decoder.decode(bytes);
-    } catch {
-      return undefined;
-    }
-  };
+  return (bytes) => unlessThrown(() => decoder.decode(bytes));
 }

@@ -8,6 +8,7 @@ import { noted } from "./notes.ts";
 import { withFormerIdentity } from "../former-identity.ts";
 import { anyOf, anything, checkOptions } from "../../util/options/option-rules.ts";
 import { partRules, withParts, type PartOptions } from "./parts.ts";
+import { unlessThrown } from "../../errors.ts";
 
 /** How long a partner's control references are unique: forever, or within the year, month or day of the UNB. */
 export type ReferencePeriod = "ever" | "year" | "month" | "day";
@@ -125,13 +126,8 @@ function periodOf(
   { sender, recipient, date }: Header,
   { period = "ever" }: EdifactOptions,
 ): string | undefined {
-  let rule: ReferencePeriod;
-  try {
-    rule = typeof period === "function" ? period({ sender, recipient }) : period;
-  } catch {
-    return undefined;
-  }
-  if (!periods.includes(rule)) return undefined;
+  const rule = typeof period === "function" ? unlessThrown(() => period({ sender, recipient })) : period;
+  if (rule === undefined || !periods.includes(rule)) return undefined;
   if (rule === "ever") return "";
   const day = /^\d{6}$/.test(date) ? `20${date}` : /^\d{8}$/.test(date) ? date : undefined;
   return day?.slice(0, { year: 4, month: 6, day: 8 }[rule]);

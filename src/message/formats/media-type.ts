@@ -1,4 +1,5 @@
 import { MIMEType, type MIMEParams } from "node:util";
+import { unlessThrown } from "../../errors.ts";
 
 // MIMEType takes quadratic time for a run of spaces.
 const maxLength = 2_048;
@@ -9,10 +10,6 @@ const wellFormed = /^[^;"]+(?:;\s*(?:[\w*.+-]+\s*=\s*(?:[!#-:<-~]+|"(?:[^"\\\p{C
 /** Returns the parameters of a content type, or `undefined` if it is malformed. If a parameter occurs twice, the first one counts. */
 export function parametersOf(contentType: string): MIMEParams | undefined {
   if (contentType.length > maxLength || !wellFormed.test(contentType)) return undefined;
-  try {
-    // MIME allows spaces around an equals sign, but MIMEType does not. So those outside of quotes are removed.
-    return new MIMEType(contentType.replace(/("(?:[^"\\]|\\.)*")|\s+/g, "$1")).params;
-  } catch {
-    return undefined;
-  }
+  // MIME allows spaces around an equals sign, but MIMEType does not. So those outside of quotes are removed.
+  return unlessThrown(() => new MIMEType(contentType.replace(/("(?:[^"\\]|\\.)*")|\s+/g, "$1")).params);
 }

@@ -1,4 +1,4 @@
-import { invalidOption } from "../../errors.ts";
+import { invalidOption, unlessThrown } from "../../errors.ts";
 import { checkIdentity } from "../check-message.ts";
 import { showValue } from "../../util/show-value.ts";
 import { refuseInvisible } from "../check-name.ts";
@@ -58,12 +58,6 @@ export function producerReader({
     checkName(producer);
     return () => producer;
   }
-  return (channel) => {
-    try {
-      return channel === undefined ? undefined : producer(channel);
-    } catch {
-      // A format never throws. The message is rejected because it has no producer.
-      return undefined;
-    }
-  };
+  // A format never throws. The message is rejected because it has no producer.
+  return (channel) => (channel === undefined ? undefined : unlessThrown(() => producer(channel)));
 }

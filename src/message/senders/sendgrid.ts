@@ -1,5 +1,5 @@
 import { createPublicKey, hash, sign, verify, type KeyObject } from "node:crypto";
-import { invalidOption } from "../../errors.ts";
+import { invalidOption, unlessThrown } from "../../errors.ts";
 import { canonicalJson } from "../canonical-json.ts";
 import { readJson } from "../json-document.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";
@@ -13,13 +13,9 @@ const timeHeader = "x-twilio-email-event-webhook-timestamp";
 
 /** SendGrid shows the key as base64, without the lines around a PEM. */
 function publicKeyOf(text: string): KeyObject | undefined {
-  try {
-    const key = Buffer.from(text.replace(/-----[A-Z ]+-----/g, ""), "base64");
-    const found = createPublicKey({ key, format: "der", type: "spki" });
-    return found.asymmetricKeyType === "ec" ? found : undefined;
-  } catch {
-    return undefined;
-  }
+  const key = Buffer.from(text.replace(/-----[A-Z ]+-----/g, ""), "base64");
+  const found = unlessThrown(() => createPublicKey({ key, format: "der", type: "spki" }));
+  return found?.asymmetricKeyType === "ec" ? found : undefined;
 }
 
 function listIn(text: string | null): readonly string[] {

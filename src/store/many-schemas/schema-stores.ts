@@ -1,4 +1,4 @@
-import { invalidOption } from "../../errors.ts";
+import { invalidOption, unlessThrown } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import type { Message } from "../../message/message.ts";
 import { showValue } from "../../util/show-value.ts";
@@ -69,13 +69,8 @@ export function schemaStores(parts: SchemaStoresParts): SchemaStores {
   };
   const list = (): Promise<readonly string[]> => (asking ??= ask().finally(() => (asking = undefined)));
 
-  function schemaIfAny(message: SchemaSubject): string | undefined {
-    try {
-      return all.schemaOf(message);
-    } catch {
-      return undefined;
-    }
-  }
+  const schemaIfAny = (message: SchemaSubject): string | undefined =>
+    unlessThrown(() => all.schemaOf(message));
 
   const all: SchemaStores = {
     driver,
