@@ -258,7 +258,7 @@ function consoleOf(
 }
 
 function failure(log: Log, error: unknown): Response {
-  log.repeated("error", "console", `The console could not show a page: ${log.textOf(error)}`);
+  log.failed("console", "The console could not show a page", error, "error");
   const away = error instanceof InboxError && error.retryable;
   // Without details, because anyone can send a request for which `who` fails.
   return text(away ? 503 : 500, "This page cannot be shown now. The log of the console says why.");

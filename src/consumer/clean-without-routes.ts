@@ -26,8 +26,8 @@ export function cleanWithoutRoutes(opened: OpenConsumer): () => Promise<void> {
 
   function report(error: unknown): void {
     if (signal.aborted || isStoreAway(error)) return;
-    const text = `Old effects could not be deleted. This is tried again every ten minutes: ${log.textOf(error)}`;
-    log.repeated("error", "cleanup", text);
+    const text = "Old effects could not be deleted. This is tried again every ten minutes";
+    log.failed("cleanup", text, error, "error");
   }
 
   async function clean(store: StoreCore): Promise<void> {

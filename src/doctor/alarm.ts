@@ -109,8 +109,7 @@ export class Alarm {
     return (this.#looking = this.#looking
       .then(() => this.#look(notWithinMs, findings))
       .catch((error: unknown) => {
-        if (!outages.has(codeOf(error)))
-          log.repeated("warn", "alarm", `Problems could not be looked for: ${log.textOf(error)}`);
+        if (!outages.has(codeOf(error))) log.failed("alarm", "Problems could not be looked for", error);
         return true;
       }));
   }
@@ -158,11 +157,7 @@ export class Alarm {
       if (await within(Promise.resolve(this.#parts.onProblem(finding)), answerMs)) return true;
       throw new Error("onProblem did not end within ten seconds");
     } catch (error) {
-      this.#parts.log.repeated(
-        "warn",
-        "alert",
-        `An alert was not delivered, and will be tried again: ${this.#parts.log.textOf(error)}`,
-      );
+      this.#parts.log.failed("alert", "An alert was not delivered, and will be tried again", error);
       return false;
     }
   }

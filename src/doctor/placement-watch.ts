@@ -52,12 +52,7 @@ export class PlacementWatch {
     } catch (error) {
       this.#lookedAt = -Infinity;
       // Others report a database that is away.
-      if (!isOutage(error))
-        this.#log.repeated(
-          "warn",
-          "citus",
-          `Could not read where Citus has the tables: ${this.#log.textOf(error)}`,
-        );
+      if (!isOutage(error)) this.#log.failed("citus", "Could not read where Citus has the tables", error);
     }
   }
 }

@@ -37,8 +37,7 @@ export class StuckWatch {
       this.#found = found.map(({ recipients: _recipients, ...stuck }) => stuck);
     } catch (error) {
       // Others report a database that is away.
-      if (!isOutage(error))
-        this.#log.repeated("warn", "stuck", `Could not look for what is stuck: ${this.#log.textOf(error)}`);
+      if (!isOutage(error)) this.#log.failed("stuck", "Could not look for what is stuck", error);
     }
   }
 }

@@ -23,6 +23,8 @@ export interface Log extends Logger {
   textOf(error: unknown): string;
   /** Logs the first line of each `kind` at once, and then at most one a minute with a count. */
   repeated(level: "warn" | "error", kind: string, text: string): void;
+  /** `repeated` for an error: the line is the text, a colon, and what `textOf` gives. Default level: `warn`. */
+  failed(kind: string, text: string, error: unknown, level?: "warn" | "error"): void;
   /** Logs a warning only the first time. For fixed texts, because each one is remembered. */
   warnOnce(text: string): void;
   /** Logs the counts that have not been logged yet. Call it at the end of a run. The end of the process calls it too. */
@@ -155,7 +157,7 @@ export function createLog(logger: Logger = stderrLogger, seals = false): Log {
     minute.unref();
   }
 
-  return {
+  const log: Log = {
     detailed: logger !== stderrLogger,
     textOf: seals ? withoutText : errorToLog,
     debug: (text) => write("debug", text),
@@ -181,8 +183,10 @@ export function createLog(logger: Logger = stderrLogger, seals = false): Log {
       kinds.set(kind, one);
       countForAMinute(kind, one);
     },
+    failed: (kind, text, error, level = "warn") => log.repeated(level, kind, `${text}: ${log.textOf(error)}`),
     flush,
   };
+  return log;
 }
 
 /** A logger whose lines begin with a name. */

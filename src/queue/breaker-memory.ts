@@ -170,8 +170,7 @@ export class BreakerMemory {
       this.#isUrgent = false;
       this.#unread &&= mayPass(error) ? { error } : undefined;
       if (isStoreAway(error)) return;
-      const text = `Recent failures could not be shared with other processes: ${this.#parts.log.textOf(error)}`;
-      this.#parts.log.repeated("warn", "breaker", text);
+      this.#parts.log.failed("breaker", "Recent failures could not be shared with other processes", error);
     }
   }
 

@@ -99,8 +99,7 @@ export class Settler {
     const request = { destination, verdicts, done, reports };
     const gone = await settle(context.store, request).catch((error: unknown) => {
       if (!isUnreadable(error)) throw error;
-      const text = `Details of answers were not stored: ${context.log.textOf(error)}`;
-      context.log.repeated("error", "unreadable answer", text);
+      context.log.failed("unreadable answer", "Details of answers were not stored", error, "error");
       return settle(context.store, { ...request, verdicts: verdicts.map(withoutDetails) });
     });
     slots.givenBack(done);

@@ -56,8 +56,8 @@ export class StoreWatch {
   /** Call it with the error of any statement. */
   readonly failed = (error: unknown): void => {
     if (!isStoreAway(error)) {
-      const text = `A statement of the relay failed, and is tried again: ${this.#log.textOf(error)}`;
-      return this.#log.repeated("error", `statement ${codeOf(error)}`, text);
+      const text = "A statement of the relay failed, and is tried again";
+      return this.#log.failed(`statement ${codeOf(error)}`, text, error, "error");
     }
     if (this.away || this.#isAsking) return;
     const isFull = isPoolBusy(error) || isPoolFull(this.#store, error);
@@ -71,8 +71,7 @@ export class StoreWatch {
 
   #report(error: unknown, isFull: boolean): void {
     if (isFull) {
-      const text = `The pool is busy. The relay waits for a connection: ${this.#log.textOf(error)}`;
-      return this.#log.repeated("warn", "pool busy", text);
+      return this.#log.failed("pool busy", "The pool is busy. The relay waits for a connection", error);
     }
     this.#outage = `The database does not answer: ${errorToLog(error)}`;
     publish("relay-store", { schema: this.#store.schema, state: "away", error });

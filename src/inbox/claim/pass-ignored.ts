@@ -69,8 +69,7 @@ async function forgetFailures({ store, name, settings, keeper }: LaneContext, it
     if (item.copy !== undefined)
       await reschedule(store, [item.copy.position], { delayMs: 0, haveFailed: true });
   } catch (error) {
-    const text = `An ignored message may still be reported as failing: ${settings.log.textOf(error)}`;
-    settings.log.repeated("warn", "ignored failures", text);
+    settings.log.failed("ignored failures", "An ignored message may still be reported as failing", error);
   }
 }
 

@@ -73,8 +73,4 @@ export async function noteHeld(
 const warnIn =
   ({ settings }: LaneContext) =>
   (cause: unknown): void =>
-    settings.log.repeated(
-      "warn",
-      "uncounted",
-      `A failure could not be recorded: ${settings.log.textOf(cause)}`,
-    );
+    settings.log.failed("uncounted", "A failure could not be recorded", cause);

@@ -72,11 +72,7 @@ async function record(
       : recordHeld(store, name, { ...attempt, withinMs: lastsMs }));
     await thinBusy(store, name.consumer, item.digest);
   } catch (cause) {
-    settings.log.repeated(
-      "warn",
-      "busy",
-      `A busy message could not be recorded: ${settings.log.textOf(cause)}`,
-    );
+    settings.log.failed("busy", "A busy message could not be recorded", cause);
   }
 }
 

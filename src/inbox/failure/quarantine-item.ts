@@ -50,7 +50,7 @@ export async function quarantineItem(context: LaneContext, verdict: Quarantining
     // The waiting queue would take a new message in doubt for a duplicate.
     if (entry.letter === undefined || isStoreAway(cause) || (doubt && !pending)) throw cause;
     const { log } = context.settings;
-    log.repeated("error", "letter", `The database has refused a dead letter: ${log.textOf(cause)}`);
+    log.failed("letter", "The database has refused a dead letter", cause, "error");
     return new LetterRefused(cause);
   });
   if (outcome instanceof LetterRefused) {

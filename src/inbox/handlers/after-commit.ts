@@ -111,8 +111,8 @@ async function runOne({ settings, name, store }: LaneContext, { call, item }: Co
   } catch (thrown) {
     const { error } = errorHider(item ? [item.message] : [], store.hidden)({ error: thrown });
     const subject = item === undefined ? "a batch" : `message ${showValue(item.id)}`;
-    const text = `Consumer ${showValue(name.consumer)} applied ${subject}, but its afterCommit callback failed and is not called again: ${settings.log.textOf(error)}`;
-    settings.log.repeated("error", "afterCommit", text);
+    const text = `Consumer ${showValue(name.consumer)} applied ${subject}, but its afterCommit callback failed and is not called again`;
+    settings.log.failed("afterCommit", text, error, "error");
   }
 }
 markWaiter(runOne);

@@ -74,7 +74,7 @@ export class RunningHandler implements HandlerRun {
     this.untilCommitted()
       .then(() => (isUndone(currentTask()) ? undefined : callback()), ignore)
       .catch((error: unknown) =>
-        log.repeated("error", "afterCommit", `A late afterCommit callback failed: ${log.textOf(error)}`),
+        log.failed("afterCommit", "A late afterCommit callback failed", error, "error"),
       );
   }
 

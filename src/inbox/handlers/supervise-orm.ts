@@ -12,8 +12,8 @@ export function superviseOrm({ signal, settings, name }: LaneContext, tx: LaneTr
   (tx as OrmTransaction).supervise({
     inUse: signal && (signal.aborted ? closedSoon(new Set()) : (inUseBy.get(signal) ?? closedAfter(signal))),
     failedAfterCommit(error) {
-      const text = `Consumer ${showValue(name.consumer)} has committed, but a hook of its ORM failed afterwards and is not called again: ${settings.log.textOf(error)}`;
-      settings.log.repeated("error", "orm after commit", text);
+      const text = `Consumer ${showValue(name.consumer)} has committed, but a hook of its ORM failed afterwards and is not called again`;
+      settings.log.failed("orm after commit", text, error, "error");
     },
   });
 }

@@ -44,8 +44,8 @@ export class FailoverWatch {
     } catch (error) {
       // The run or the caller tells of an outage.
       if (isStoreAway(error)) return false;
-      const text = `The use of consumer ${JSON.stringify(this.#consumer)} was not recorded: ${this.#log.textOf(error)}`;
-      this.#log.repeated("warn", "use", text);
+      const text = `The use of consumer ${JSON.stringify(this.#consumer)} was not recorded`;
+      this.#log.failed("use", text, error);
       return false;
     }
   }

@@ -38,7 +38,7 @@ export class IdMemory {
       this.#stored = json;
     } catch (error) {
       if (isStoreAway(error)) return;
-      log.repeated("warn", "usual ids", `The usual rate of duplicates was not stored: ${log.textOf(error)}`);
+      log.failed("usual ids", "The usual rate of duplicates was not stored", error);
     }
   }
 }

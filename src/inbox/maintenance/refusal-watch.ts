@@ -82,8 +82,7 @@ export class RefusalWatch {
       this.#found = routes.filter(({ refusing }) => refusing !== undefined);
     } catch (error) {
       // Others report a database that is away.
-      if (!isOutage(error))
-        log.repeated("warn", "refusals", `Could not look for routes that refuse: ${log.textOf(error)}`);
+      if (!isOutage(error)) log.failed("refusals", "Could not look for routes that refuse", error);
     }
   }
 }

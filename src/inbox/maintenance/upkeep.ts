@@ -216,7 +216,7 @@ export class Upkeep {
       await recordFormerName(store, consumer, formerConsumer);
       this.#isRenameRecorded = true;
     } catch (error) {
-      log.repeated("warn", "rename", `formerConsumer is not recorded yet: ${log.textOf(error)}`);
+      log.failed("rename", "formerConsumer is not recorded yet", error);
     }
   }
 

@@ -23,8 +23,8 @@ export function homeRecorder(
       await recordAtHome({ home: inTime(home), pattern }, name.consumer, formerConsumer);
     } catch (error) {
       dueAt = performance.now() + againMs;
-      const text = `The consumer is not recorded in the schema "inbox" yet, which replays of its tenants need: ${log.textOf(error)}`;
-      log.repeated("warn", "home", text);
+      const text = `The consumer is not recorded in the schema "inbox" yet, which replays of its tenants need`;
+      log.failed("home", text, error);
     }
   }
 

@@ -33,8 +33,7 @@ export function createStoreWatch(
   let isOutage = false;
 
   function logBusy(error: unknown): void {
-    const text = `The pool is busy. Waiting for a connection: ${settings.log.textOf(error)}`;
-    settings.log.repeated("warn", "pool busy", text);
+    settings.log.failed("pool busy", "The pool is busy. Waiting for a connection", error);
   }
 
   async function report(error: unknown): Promise<void> {

@@ -9,8 +9,7 @@ export async function countOthers({ store, name, settings, recent }: LaneContext
     return recent.lastApplied(await lastAppliedMs(store, name.consumer, route.storesAs));
   } catch (error) {
     // The lanes report a database that is away.
-    if (!isOutage(error))
-      log.repeated("warn", "others", `Could not read what other processes apply: ${log.textOf(error)}`);
+    if (!isOutage(error)) log.failed("others", "Could not read what other processes apply", error);
     return false;
   }
 }

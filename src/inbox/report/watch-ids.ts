@@ -30,6 +30,6 @@ export async function watchDuplicates(store: StoreCore, log: Log): Promise<void>
     }
   } catch (error) {
     const text = "The inbox could not find out whether a producer has stopped sending duplicates";
-    log.repeated("warn", "duplicates", `${text}: ${log.textOf(error)}`);
+    log.failed("duplicates", text, error);
   }
 }

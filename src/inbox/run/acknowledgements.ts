@@ -67,7 +67,7 @@ export class Acknowledgements {
         publish("settled", { source: name, size: settlements.length });
       } catch (error) {
         // The broker delivers these again, and their claims show that they are done.
-        this.#log.repeated("warn", "settle", `${name} could not settle: ${this.#log.textOf(error)}`);
+        this.#log.failed("settle", `${name} could not settle`, error);
       }
     }
     this.#sending = undefined;

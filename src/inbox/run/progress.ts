@@ -156,8 +156,8 @@ export function createProgress(parts: ProgressParts): Progress {
     try {
       return await answerWithin(source.backlog(), answerMs, "what waits in each partition");
     } catch (error) {
-      const text = `${source.name} does not tell what waits at the broker: ${log.textOf(error)}`;
-      if (!isStopping) log.repeated("warn", `backlog ${source.name}`, text);
+      const text = `${source.name} does not tell what waits at the broker`;
+      if (!isStopping) log.failed(`backlog ${source.name}`, text, error);
       return undefined;
     }
   }
@@ -192,8 +192,7 @@ export function createProgress(parts: ProgressParts): Progress {
       .catch((error: unknown) => {
         // Without a report, ids are kept longer. Nothing is lost. If the database is away, the run logs that.
         if (isStoreAway(error)) return;
-        const text = `The progress of ${source.name} was not reported: ${log.textOf(error)}`;
-        log.repeated("warn", "progress", text);
+        log.failed("progress", `The progress of ${source.name} was not reported`, error);
       })
       .finally(() => (reporting = undefined));
   };

@@ -24,7 +24,6 @@ export async function removeCopies(
     await tx.commit();
   } catch (error) {
     await tx?.rollback(error);
-    const text = `An outdated copy of a webhook stays until it is due: ${settings.log.textOf(error)}`;
-    settings.log.repeated("warn", "outdated copy", text);
+    settings.log.failed("outdated copy", "An outdated copy of a webhook stays until it is due", error);
   }
 }

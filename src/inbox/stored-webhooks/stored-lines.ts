@@ -121,10 +121,6 @@ export class StoredLines {
 
   #warn(error: unknown): undefined {
     const { log } = this.#context.settings;
-    log.repeated(
-      "warn",
-      "lines",
-      `Stored webhooks wait, because their order is not known: ${log.textOf(error)}`,
-    );
+    log.failed("lines", "Stored webhooks wait, because their order is not known", error);
   }
 }

@@ -109,8 +109,9 @@ async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
   // This delivery is acknowledged, so a copy that a failed one has left need not wait for a repeat any more.
   if (stored.length > 0 && storing !== acceptUnapplied)
     await acceptUnapplied(store, name, claimLockTimeoutMs, stored).catch((error: unknown) => {
-      const text = `A message is stored already. It waits for its next attempt, because it could not be made due: ${settings.log.textOf(error)}`;
-      settings.log.repeated("warn", "copy not due", text);
+      const text =
+        "A message is stored already. It waits for its next attempt, because it could not be made due";
+      settings.log.failed("copy not due", text, error);
     });
   concludeKnown(context, known);
   return [...again, ...(await concludeDoubtful(context, doubtful)), ...rest];

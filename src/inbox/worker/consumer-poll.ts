@@ -118,12 +118,7 @@ export class ConsumerPoll {
     const { context, workers } = this.#parts;
     if (this.#isStopped) return;
     if (isStoreAway(error)) await Promise.all([...workers].map((one) => one.context.waitForStore(error)));
-    else
-      context.settings.log.repeated(
-        "warn",
-        "poll",
-        `Could not look for waiting messages: ${context.settings.log.textOf(error)}`,
-      );
+    else context.settings.log.failed("poll", "Could not look for waiting messages", error);
     for (const worker of workers) worker.wake();
   }
 }

@@ -114,7 +114,6 @@ export class ConsumerWatch {
       return this.#workers.forEach((worker) => worker.retire(error as InboxError));
     // If the database is away, the lanes log that.
     if (isStoreAway(error)) return;
-    const text = `The worker's own row was not updated: ${this.#context.settings.log.textOf(error)}`;
-    this.#context.settings.log.repeated("warn", "worker", text);
+    this.#context.settings.log.failed("worker", "The worker's own row was not updated", error);
   }
 }

@@ -65,9 +65,7 @@ export class Meter {
     if (performance.now() - this.#measuredAt < storeEveryMs) return;
     this.#measuredAt = "now";
     this.#measuring = measureStore(store, this.#tally)
-      .catch((error: unknown) =>
-        this.#log.repeated("warn", "metrics", `The database was not measured: ${this.#log.textOf(error)}`),
-      )
+      .catch((error: unknown) => this.#log.failed("metrics", "The database was not measured", error))
       .finally(() => (this.#measuredAt = performance.now()));
   }
 }
