@@ -148,7 +148,10 @@ const queryWith =
     withDriverConnection(store, (connection) => {
       const sql = text + mark;
       if (connection.sharesTransaction !== true)
-        return inOneTransaction<Row>(store, connection, { begin: "begin", settings, sql, values });
+        return inOneTransaction(connection, "begin", () => {
+          if (settings !== noJitSql) void connection.query(settings);
+          return over(store, connection).rows<Row>(sql, values);
+        });
       void connection.query(settings);
       return over(store, connection).rows<Row>(sql, values);
     });
@@ -175,7 +178,7 @@ export const noJit = "set local jit = off /* store */";
 const queryAfter =
   (setting: string, mark = ""): typeof query =>
   (store, sql, values) =>
-    transaction(store, (connection) => {
+    committed(store, (connection) => {
       void connection.rows(setting);
       return connection.rows(sql + mark, values);
     });
@@ -224,35 +227,32 @@ export const transaction = <T>(
     return answer;
   });
 
-/** One statement in a transaction at read committed, sent together with its commit. */
+/** A transaction at read committed whose statements are sent together with its commit. So `send` must not wait between them. */
+export const committed = <T>(store: StoreCore, send: (connection: Connection) => Promise<T>): Promise<T> =>
+  withDriverConnection(store, (connection) =>
+    inOneTransaction(connection, begin, () => send(over(store, connection))),
+  );
+
+/** The same for one statement. */
 export const queryCommitted = <Row>(
   store: StoreCore,
   sql: string,
   values: readonly unknown[],
-): Promise<Row[]> =>
-  withDriverConnection(store, (connection) =>
-    inOneTransaction<Row>(store, connection, { begin, sql, values }),
-  );
+): Promise<Row[]> => committed(store, (connection) => connection.rows<Row>(sql, values));
 
-async function inOneTransaction<Row>(
-  store: StoreFacts,
+async function inOneTransaction<T>(
   connection: DriverConnection,
-  sent: {
-    readonly begin: string;
-    readonly settings?: string;
-    readonly sql: string;
-    readonly values: readonly unknown[] | undefined;
-  },
-): Promise<Row[]> {
-  void connection.query(sent.begin);
+  first: string,
+  send: () => Promise<T>,
+): Promise<T> {
+  void connection.query(first);
   void connection.query(noJit);
-  if (sent.settings !== undefined && sent.settings !== noJitSql) void connection.query(sent.settings);
-  const answer = over(store, connection).rows<Row>(sent.sql, sent.values);
-  const committed = commit(connection);
+  const answer = send();
+  const committing = commit(connection);
   // Also after an error: postgres.js cannot reconnect a connection that was closed with the commit still unwritten.
-  await committed.catch(ignore);
+  await committing.catch(ignore);
   const rows = await answer;
-  await committed;
+  await committing;
   return rows;
 }
 

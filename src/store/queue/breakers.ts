@@ -3,6 +3,7 @@ import {
   onlyValue,
   query,
   queryCommitted,
+  queryOften,
   type Connection,
   type StoreCore,
   columnOf,
@@ -50,7 +51,8 @@ export const readBreakers = (
   store: StoreCore,
   queue: string,
   { withinMs, names }: { readonly withinMs: number | undefined; readonly names: readonly string[] },
-): Promise<readonly ReadBreaker[]> => query<ReadBreaker>(store, readSql, [queue, withinMs, textArray(names)]);
+): Promise<readonly ReadBreaker[]> =>
+  queryOften<ReadBreaker>(store, readSql, [queue, withinMs, textArray(names)]);
 
 /** By `breaker_pkey`, in one order for all. */
 const saveSql = `

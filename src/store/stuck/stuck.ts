@@ -1,6 +1,6 @@
 import { familyOf } from "../../message/descent.ts";
 import { textArray } from "../array.ts";
-import { queryByIndex, type StoreCore } from "../connection.ts";
+import { queryByIndex, queryOften, type StoreCore } from "../connection.ts";
 import { listUnserved } from "../effects/producers.ts";
 import { afterHomePauses } from "../many-schemas/home-pauses.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
@@ -169,7 +169,7 @@ export const isOnlyRecipients = ({ recipients, count }: Stuck): boolean =>
 
 /** The backlog of a paused route would hide what is stuck behind it, so its queue is searched again without it. */
 async function olderThan(store: StoreCore, names: readonly string[], ms: number): Promise<readonly Row[]> {
-  const all = await queryByIndex<Row>(store, allSql, [textArray(names), ms]);
+  const all = await queryOften<Row>(store, allSql, [textArray(names), ms]);
   const rows: Row[] = [];
   for (const queue of new Set(all.map((row) => queueOf(row)!))) {
     const own = all.filter((row) => queueOf(row) === queue);

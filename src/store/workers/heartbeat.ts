@@ -2,7 +2,8 @@ import { InboxError } from "../../errors.ts";
 import { processName } from "../../util/process-name.ts";
 import { showValue } from "../../util/show-value.ts";
 import { textArray } from "../array.ts";
-import { transaction, query, type Connection, type StoreCore } from "../connection.ts";
+import { committed, query, type Connection, type StoreCore } from "../connection.ts";
+import { byIndexMark } from "../drivers/kept-plans.ts";
 import { version } from "../version.ts";
 
 /** A scan of a small table. What died a week ago says nothing any more. */
@@ -10,10 +11,6 @@ const forgetOldSql = `
 delete from inbox.worker
  where (source = '' or report -> 'backlog' is not null)
    and (closed_at < statement_timestamp() - interval '1 day' or lease_until < statement_timestamp() - interval '7 days')`;
-
-/** By `decision_retired`. */
-const successorSql = `
-select subject ->> 'successor' as successor from inbox.decision where queue = $1::text and kind = 'retire'`;
 
 /** By primary key. */
 const renewSql = `
@@ -24,15 +21,16 @@ on conflict (id, queue, source) do update
    set lease_until = excluded.lease_until, careful = excluded.careful, closed_at = null, failing = excluded.failing, failures = excluded.failures,
        failing_routes = excluded.failing_routes`;
 
-/** By `worker_open`: the last unclean deaths, for as long as their rows are kept. By `decision_unfinished`: whether there is one. */
+/** By `worker_open`: the last unclean deaths, for as long as their rows are kept. By `decision_unfinished` and `decision_retired`. */
 const diedSql = `
 select (extract(epoch from statement_timestamp()) * 1000)::float8 as now,
        (extract(epoch from max(lease_until)) * 1000)::float8 as "diedAt",
        (extract(epoch from max(lease_until) filter (where careful or suspects <> '{}')) * 1000)::float8 as "diedWithSuspectsAt",
-       exists (select from inbox.decision where finished_at is null) as "hasDecisions"
+       exists (select from inbox.decision where finished_at is null) as "hasDecisions",
+       (select subject ->> 'successor' from inbox.decision where queue = $2::text and kind = 'retire' limit 1) as successor
   from inbox.worker
  where queue = $2::text and source = '' and closed_at is null and id <> $1::text::uuid
-   and lease_until < statement_timestamp() and lease_until > statement_timestamp() - interval '7 days'`;
+   and lease_until < statement_timestamp() and lease_until > statement_timestamp() - interval '7 days'${byIndexMark}`;
 
 /** By primary key. */
 const closeSql = `
@@ -82,31 +80,27 @@ export interface OwnState {
   readonly health?: HealthNote | undefined;
 }
 
-/** Runs `work` in a transaction, which other work may share. Resolves with its answer once that is committed. */
-export type InTransaction = <T>(work: (connection: Connection) => Promise<T>) => Promise<T>;
+/** Runs `send` in a transaction, which other work may share, and commits without waiting for it. Resolves with its answer after the commit. */
+export type InTransaction = <T>(send: (connection: Connection) => Promise<T>) => Promise<T>;
 
-/**
- * Renews the lease of a worker process. Rejects with
- * `consumer-retired` if another consumer has taken over.
- */
-export const heartbeat = (
+/** Renews the lease of a worker process. Rejects with `consumer-retired` if another consumer has taken over. */
+export async function heartbeat(
   store: StoreCore,
   { workerId, queue, leaseMs, careful, health }: OwnState,
-  inTransaction: InTransaction = (work) => transaction(store, work),
-): Promise<Heartbeat> =>
-  inTransaction(async (connection) => {
-    const [retired] = await connection.rows<{ readonly successor: string }>(successorSql, [queue]);
-    if (retired !== undefined) {
-      throw new InboxError(
-        "consumer-retired",
-        `The consumer ${showValue(queue)} is retired: ${showValue(retired.successor)} has taken over.`,
-      );
-    }
-    const note = [health?.failing, health?.failures, health?.routes && textArray(health.routes)];
+  inTransaction: InTransaction = (send) => committed(store, send),
+): Promise<Heartbeat> {
+  const note = [health?.failing, health?.failures, health?.routes && textArray(health.routes)];
+  const [row] = await inTransaction((connection) => {
     void connection.rows(renewSql, [workerId, queue, leaseMs, careful, version, ...note, processName]);
-    const [row] = await connection.rows<Heartbeat>(diedSql, [workerId, queue]);
-    return row!;
+    void connection.rows("set local enable_seqscan = off");
+    return connection.rows<Heartbeat & { readonly successor?: string }>(diedSql, [workerId, queue]);
   });
+  if (row!.successor === undefined) return row!;
+  throw new InboxError(
+    "consumer-retired",
+    `The consumer ${showValue(queue)} is retired: ${showValue(row!.successor)} has taken over.`,
+  );
+}
 
 /** A worker that was closed did not die. */
 export async function closeWorker(store: StoreCore, workerId: string): Promise<void> {

@@ -4,7 +4,7 @@ import type { TransactionStatus } from "../driver.ts";
 import { ownParser } from "../own-types.ts";
 import { isOutOfDate, withEarlier, type PendingStatement, type Wire, type OnLost } from "../pending.ts";
 import type { PgField, PgFlightParts } from "./pg-client.ts";
-import { begins, groupsOf, hasBegin, wordingOf, type Entry, type Group } from "./pg-groups.ts";
+import { begins, commits, groupsOf, hasBegin, wordingOf, type Entry, type Group } from "./pg-groups.ts";
 import { unnamed } from "./pg-kept-statements.ts";
 import type { WireValue } from "./pg-messages.ts";
 import { afterReads, withWrites } from "../../../util/io-batch.ts";
@@ -128,7 +128,7 @@ export function pgFlights(parts: PgFlightParts, lost: OnLost, mayName: boolean):
     for (const entry of group.entries) {
       const { text } = entry.statement;
       // The application may have deallocated a prepared BEGIN. In a chain, the connection has not left the inbox.
-      const bare = group.kind === "simple" || (group.kind === "control" && begins(entry));
+      const bare = group.kind === "simple" || (group.kind === "control" && (begins(entry) || commits(entry)));
       const { name, parses, describes } = (entry.use = bare
         ? unnamed()
         : statements.use(entry, group, mayName));
@@ -191,6 +191,8 @@ export function pgFlights(parts: PgFlightParts, lost: OnLost, mayName: boolean):
     if (failed) statements.endTransaction();
     if (failed && isOutOfDate(error)) statements.forgetAll();
     if (skippedBegin) waiting.unshift(...entries.splice(1));
+    // The server has skipped the COMMIT, which must still end the failed transaction.
+    else if (failed && at < entries.length - 1 && commits(entries.at(-1))) waiting.unshift(entries.pop()!);
     if (answered.push(group) === 1) afterReads(settleAnswered);
     if (sent.length > 0) beginQuery();
     if (waiting.length > 0) flushSoon();

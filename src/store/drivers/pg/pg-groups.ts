@@ -81,6 +81,9 @@ function from(pattern: RegExp, text: string): string {
 /** Whether the statement is BEGIN. */
 export const begins = (entry: Entry | undefined): boolean => entry?.wording.begins === true;
 
+/** Whether the statement is COMMIT. */
+export const commits = (entry: Entry | undefined): boolean => entry?.statement.text === "commit";
+
 /** Whether the group begins a transaction. */
 export const hasBegin = ({ kind, entries }: Group): boolean => kind === "chain" || begins(entries[0]);
 
@@ -93,7 +96,8 @@ const canShareSync = ({ wording, wireValues }: Entry): boolean =>
  * Statements share a Sync only inside a transaction. Outside, one Sync would turn the group into one implicit transaction, and an error would
  * undo statements that were already reported as done. The exception is `noJitSql`, which needs that transaction with the statement behind it.
  *
- * The group with a BEGIN is the last one, and leaves out the rest: if BEGIN fails, the server skips only what shares its Sync.
+ * The group with a BEGIN is the last one, and leaves out the rest: if BEGIN fails, the server skips only what shares its Sync. So a whole
+ * transaction has its COMMIT in that group, and takes one round trip.
  */
 export function groupsOf(entries: Entry[], status: string | null, oneByOne: boolean): Group[] {
   if (status === "T" && !oneByOne) {
@@ -117,8 +121,10 @@ function mixedGroups(entries: readonly Entry[], status: string | null, oneByOne:
     const last = groups.at(-1);
     if (inside && open !== undefined && !oneByOne) open.entries.push(entry);
     else if (inside && last?.kind === "control" && isOnlyNoJit(last)) last.entries.push(entry);
-    else if (groups.length > 0 && hasBegin(groups.at(-1)!)) break;
-    else if (inside && inTransaction) open = add("inside", [entry]);
+    else if (last !== undefined && hasBegin(last)) {
+      if (commits(entry) && !oneByOne) last.entries.push(entry);
+      break;
+    } else if (inside && inTransaction) open = add("inside", [entry]);
     // BEGIN makes the transaction of its Sync an explicit one, so the following statements may share it.
     else if (begins(entry)) open = add("control", [entry]);
     else if (inTransaction && !oneByOne && isChain(entries, i)) {
@@ -138,7 +144,7 @@ const isOnlyNoJit = ({ entries }: Group): boolean =>
   entries.length === 1 && entries[0]!.statement.text.startsWith(noJitSql);
 
 const isChain = (entries: readonly Entry[], at: number): boolean =>
-  entries[at]?.statement.text === "commit" && begins(entries[at + 1]) && allShareSync(entries, at + 2);
+  commits(entries[at]) && begins(entries[at + 1]) && allShareSync(entries, at + 2);
 
 function allShareSync(entries: readonly Entry[], from: number): boolean {
   for (let i = from; i < entries.length; i++) if (!canShareSync(entries[i]!)) return false;
