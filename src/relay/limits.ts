@@ -22,7 +22,7 @@ export interface RelayLimits {
  */
 export const relayLimits: RelayLimits = Object.freeze({
   pollMs: 25,
-  quietPollMs: 460,
+  quietPollMs: 450,
   gatherMs: 100,
   pauseAfter: 5,
   holdAtOnce: 2_000,

@@ -1,5 +1,7 @@
-import { transaction, type Connection, type StoreCore } from "../store/connection.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import { committed, transaction, type Connection, type StoreCore } from "../store/connection.ts";
 import type { InTransaction } from "../store/workers/heartbeat.ts";
+import { nextBeat } from "../util/next-beat.ts";
 import { Wake } from "../util/wake.ts";
 import type { RelayLimits } from "./limits.ts";
 
@@ -47,18 +49,20 @@ export class PollPace {
     if (this.#wake.isWaiting) this.#wake.wake();
   }
 
-  /** Call it `pollMs` after a look that began at `lookedAt`. Resolves when the next one is due. */
-  async rest(lookedAt: number): Promise<void> {
+  /** Call it at the end of a look that began at `lookedAt`. Resolves when the next one is due, but not within `leastMs`. */
+  async rest(lookedAt: number, leastMs = 0): Promise<void> {
     const { quietPollMs } = this.#limits;
-    const calmMs = lookedAt - this.#stirredAt;
+    const [calmMs, endedAt] = [lookedAt - this.#stirredAt, performance.now()];
     this.#isQuiet = calmMs >= quietPollMs;
-    const leftMs = lookedAt + Math.min(calmMs, quietPollMs) - performance.now();
-    if (leftMs >= 1) await this.#wake.wait(leftMs);
+    const leftMs = (this.#isQuiet ? nextBeat(lookedAt, quietPollMs) : lookedAt + calmMs) - endedAt;
+    if (leftMs > leastMs) await this.#wake.wait(leftMs);
+    const restMs = endedAt + leastMs - performance.now();
+    if (restMs > 0) await sleep(restMs);
   }
 
   /** While the relay is quiet, the work waits for the next look. */
   readonly inTransaction: InTransaction = <T>(work: (connection: Connection) => Promise<T>): Promise<T> => {
-    if (!this.#isQuiet) return transaction(this.#store, work);
+    if (!this.#isQuiet) return committed(this.#store, work);
     return new Promise<unknown>((answer) => {
       const timer = setTimeout(() => this.#sendAlone(rider), this.#limits.quietPollMs + patienceMs);
       const rider: Rider = { work, answer, timer };
@@ -69,15 +73,16 @@ export class PollPace {
   /** Runs `look`, and then the work that waits, in one transaction. Resolves as soon as `look` has its answer. */
   carry<T>(look: (connection: Connection) => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const aboard: Rider[] = [];
-      const answers: Promise<unknown[]> = transaction(this.#store, async (connection) => {
+      const sent: Promise<unknown>[] = [];
+      const answers: Promise<unknown> = transaction(this.#store, async (connection) => {
         resolve(await look(connection));
         for (const rider of this.#riders) {
-          const at = aboard.push(this.#take(rider)) - 1;
-          rider.answer(answers.then((all) => all[at]));
+          const answer = this.#take(rider).work(connection);
+          sent.push(answer);
+          rider.answer(answers.then(() => answer));
         }
-        return Array.fromAsync(aboard, ({ work }) => work(connection));
-      });
+        // If a statement fails, its error says more than that of the commit.
+      }).finally(() => Promise.all(sent));
       answers.catch(reject);
     });
   }
@@ -89,7 +94,7 @@ export class PollPace {
   }
 
   #sendAlone(rider: Rider): void {
-    rider.answer(transaction(this.#store, this.#take(rider).work));
+    rider.answer(committed(this.#store, this.#take(rider).work));
   }
 
   #take(rider: Rider): Rider {

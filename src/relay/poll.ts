@@ -17,7 +17,6 @@ export function pollForWork(
   workers: readonly DestinationWorker[],
 ): () => void {
   let stopped = false;
-  let timer: NodeJS.Timeout | undefined;
   let quickestMs = slow.mostDistantMs;
   let slowLooks = 0;
   let slowUntil = 0;
@@ -50,7 +49,7 @@ export function pollForWork(
       pauseMs = awayPollMs;
     });
     if (stopped) return;
-    timer = setTimeout(() => void pace.rest(startedAt).then(repeat), watch.away ? awayPollMs : pauseMs);
+    void pace.rest(startedAt, watch.away ? awayPollMs : pauseMs).then(repeat);
   }
 
   const byName = new Map(workers.map((worker) => [worker.name, worker]));
@@ -60,7 +59,6 @@ export function pollForWork(
   void repeat();
   return () => {
     stopped = true;
-    clearTimeout(timer);
     stopListening();
     pace.stop();
   };

@@ -3,6 +3,7 @@ import type { InboxError } from "../../errors.ts";
 import { isStoreAway } from "../../store/outage.ts";
 import { dueSources } from "../../store/queue/due-sources.ts";
 import { lookAround } from "../../store/queue/look-around.ts";
+import { nextBeat } from "../../util/next-beat.ts";
 import { Wake } from "../../util/wake.ts";
 import { within } from "../../util/within.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -73,9 +74,11 @@ export class ConsumerPoll {
         for (const worker of workers) worker.wake();
       }
       const dueInMs = await looking;
-      const nextAt = Math.min(beganAt + everyMs, performance.now() + (dueInMs || Infinity));
-      if (!this.#isStopped) await sleep(restMs);
-      await this.#wake.wait(Math.max(0, Math.ceil(nextAt - performance.now())));
+      const endedAt = performance.now();
+      const nextAt = Math.min(nextBeat(beganAt, everyMs), endedAt + (dueInMs || Infinity));
+      await this.#wake.wait(Math.max(0, Math.ceil(nextAt - endedAt)));
+      const restLeftMs = endedAt + restMs - performance.now();
+      if (!this.#isStopped && restLeftMs > 0) await sleep(restLeftMs);
     }
   }
 
