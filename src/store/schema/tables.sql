@@ -235,6 +235,8 @@ create index waiting_key on inbox.waiting (queue, message_key, tenant, (position
  where state in ('ready', 'scheduled') and message_key is not null and not starts_with(queue, '>');
 create index waiting_aside on inbox.waiting (queue, message_key, tenant, (position + 0))
  where (state = 'quarantined' or due_at = put_off_until) and not starts_with(queue, '>');
+-- With "like", no other statement can take this index for its own.
+create index waiting_quarantined on inbox.waiting (queue, source) where state like 'quarantined%';
 
 -- The 64 slots of each consumer, and of each producer at a destination. All messages with the same key are in one slot, and one
 -- worker at a time leases a slot.
@@ -618,6 +620,7 @@ create index quarantine_original on inbox.quarantine (position, id) where origin
 create index quarantine_decided_at on inbox.quarantine (decided_at) where status <> 'open';
 create index quarantine_reread on inbox.quarantine (queue, id) where status = 'open' and reread_by is not null;
 create index quarantine_next on inbox.quarantine (previous_id) where previous_id is not null;
+create index quarantine_unnamed on inbox.quarantine (id) where num_nulls(digest) = 1 or reread_as is not null;
 
 -- What someone decided, and why: about quarantined messages and effects, about retention, or about a consumer that is retired.
 create table inbox.decision (
