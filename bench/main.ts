@@ -33,7 +33,7 @@ if (name === "reconcile") {
   await benchIdSize(quick ? 5_000 : 100_000);
 } else {
   process.stderr.write(
-    `There is no benchmark "${name}". Choose from after-crash, cold-start, delayed, id-size, idle, ordinary, pages, reconcile, recovery, resend, tenants and waits, ` +
+    `There is no benchmark "${name}". Choose from after-crash, delayed, id-size, idle, interfaces, ordinary, pages, reconcile, recovery, resend, tenants and waits, ` +
       "or choose a workload with --only.\n",
   );
   process.exitCode = 2;

@@ -22,19 +22,21 @@ interface Boss {
   notifyWorker(id: string): void;
 }
 
-const version = "12.40.0";
+const usualVersion = "12.40.0";
 
-/** Where pg-boss is installed. */
-export const directory = resolve(".cache", `pg-boss-${version}`);
+const directoryOf = (version: string): string => resolve(".cache", `pg-boss-${version}`);
 
-/** Installs pg-boss on the first run, so that only those who measure need it. */
-export function installPgBoss(): void {
-  if (existsSync(join(directory, "package-lock.json"))) return;
+/** Installs pg-boss on the first run, so that only those who measure need it. Returns its directory. */
+export function installPgBoss(version = usualVersion): string {
+  const directory = directoryOf(version);
+  if (existsSync(join(directory, "package-lock.json"))) return directory;
   process.stderr.write(`Installing pg-boss in ${directory}\n`);
   const install = ["install", "--prefix", directory, "--no-audit", "--no-fund", "--loglevel", "error"];
   execFileSync("npm", [...install, `pg-boss@${version}`], { stdio: ["ignore", "ignore", "inherit"] });
+  return directory;
 }
 
 /** Returns the class of the installed pg-boss. */
 export const loadPgBoss = (): new (options: object) => Boss =>
-  (createRequire(join(directory, "package.json"))("pg-boss") as { PgBoss: new () => Boss }).PgBoss;
+  (createRequire(join(directoryOf(usualVersion), "package.json"))("pg-boss") as { PgBoss: new () => Boss })
+    .PgBoss;

@@ -12,9 +12,9 @@ if (first === undefined || first.startsWith("-")) {
 } else if (first === "after-crash") {
   const { benchAfterCrash } = await import("./after-crash/main.ts");
   await benchAfterCrash();
-} else if (first === "cold-start") {
-  const { benchColdStart } = await import("./cold-start.ts");
-  await benchColdStart();
+} else if (first === "interfaces") {
+  const { benchInterfaces } = await import("./interfaces/main.ts");
+  await benchInterfaces(others);
 } else if (first === "recovery") {
   const { benchRecovery } = await import("./recovery/main.ts");
   await benchRecovery(others);
