@@ -47,7 +47,9 @@ export interface Consumer<
    */
   runDue(options: RunDueOptions): Promise<DueReport>;
   /** Returns a route, to give it requests or messages from your own code. Throws `invalid-option` for an unknown name. */
-  route<One extends Name>(name: One): Route<JsonOrUnknown<Schemas[One & keyof Schemas]>>;
+  route<One extends Name>(
+    name: One,
+  ): Route<[Schemas[One & keyof Schemas]] extends [never] ? unknown : JsonOf<Schemas[One & keyof Schemas]>>;
   /** Returns its store, for `createAdmin` and `doctor`. With a function as `schema`, name the schema that you mean. */
   store(schema?: string): Promise<Store>;
   /**
@@ -58,8 +60,6 @@ export interface Consumer<
   /** Stops its service, and ends the pool that it has made. A later call opens it again. */
   close(): Promise<void>;
 }
-
-type JsonOrUnknown<Schema> = [Schema] extends [never] ? unknown : JsonOf<Schema>;
 
 interface Insides {
   readonly [opening]: () => Promise<OpenConsumer>;

@@ -20,6 +20,7 @@ type Holding<Pending> = Pending | { [_: Key]: Pending | { [_: Key]: Pending | { 
 
 /** Refuses an effect with a promise in its `json`, or with two delays. */
 export type Sound<Then, Time = unknown> = {
+  /** The body. Await each promise in it. */
   readonly json?: Refusing<Then, Holding<{ then: Then }>, CallableFunction, "Await the promise in this json">;
 } & Refusing<Time, { notBefore: Time }, Date, OneDelay>;
 
