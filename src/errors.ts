@@ -26,7 +26,7 @@ const retryable = {
   "handler-deferred":
     "The handler returned retryIn(…), or a message from a route destination waits for an earlier one.",
   "webhook-failing":
-    "A stored webhook has used up its attempts, or fails while later webhooks with its key work. The inbox retries it for three days, as its sender would have done. Then it goes to quarantine.",
+    "A stored webhook has used up its attempts, or fails while later webhooks with its key work. The inbox retries it for three days, with a delay that grows to an hour, as its sender would have done. Then it goes to quarantine.",
   "consumer-failing":
     "The handler failed while nearly every message did. This does not use up an attempt. The message is tried again when the handler works.",
   "consumer-paused":

@@ -120,7 +120,7 @@ function functionsIn(entries: readonly [string, unknown][], others: unknown): Fu
  *
  * The `around` option does not have the second limit. In a consumer with several routes, a message of an ignored type is
  * never stored to wait. If it would have been stored, as by `accept`, it is acknowledged at once, and `around` does not
- * run for it.
+ * run for it. A dead letter whose header names a handled type goes to quarantine, if its queue has `dead`, `dlq`, `dlt` or `dlx` in its name.
  */
 export function byType<Schemas, Context = HandlerContext, Data = unknown, Listed extends PropertyKey = never>(
   handlers: {
