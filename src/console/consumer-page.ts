@@ -1,4 +1,5 @@
-import { hasMoreIds, lastApplied, mostIdsRead } from "../store/explain/last-applied.ts";
+import { hasMoreRows, mostIdsRead } from "../store/explain/has-more-rows.ts";
+import { lastApplied } from "../store/explain/last-applied.ts";
 import { ignoredVersion } from "../store/ledger/ignored.ts";
 import { listFailing, mostStuck, type Failing } from "../store/stuck/failing.ts";
 import { destinationTable } from "./destination-table.ts";
@@ -83,7 +84,7 @@ async function quarantineSection(visit: Visit, consumer: string): Promise<Html |
 async function appliedSection(visit: Visit, consumer: string): Promise<Html | undefined> {
   const { store, query, now } = visit;
   const heading = bar("Applied last");
-  if (query.get("read") !== "all" && (await hasMoreIds(store, mostIdsRead)))
+  if (query.get("read") !== "all" && (await hasMoreRows(store, "ledger")))
     return html`<section id="applied">${heading}<p class="empty">This inbox keeps more than ${count(mostIdsRead)} ids. <a href="${link(visit, "consumer", { consumer, read: "all" })}#applied">Search them for the newest</a>, which can take some seconds.</p></section>`;
   const rows = await lastApplied(store, consumer, shown);
   if (rows.length === 0) return undefined;

@@ -2,8 +2,7 @@ import { allNames, effectSentAs } from "../operate/explain.ts";
 import { find, type Found } from "../operate/find.ts";
 import { historyDenied, historyGaps, ifAllowed } from "../operate/show-history.ts";
 import { mostFound } from "../store/explain/find-traces.ts";
-import { hasMoreIds, mostIdsRead } from "../store/explain/last-applied.ts";
-import { hasMoreHistory } from "../store/explain/history-names.ts";
+import { hasMoreRows } from "../store/explain/has-more-rows.ts";
 import { isStoredName } from "../store/explain/stored-name.ts";
 import { html } from "./html.ts";
 import { messagePath, shownId, tenantLink } from "./message.ts";
@@ -21,7 +20,7 @@ export async function search(visit: Visit): Promise<Page | string> {
   const sentAs = await effectSentAs(store, { id: text });
   if (sentAs !== undefined) return messagePath(visit, sentAs);
   const isLarge = async (): Promise<boolean> =>
-    (await hasMoreIds(store, mostIdsRead)) || (await ifAllowed(hasMoreHistory(store, mostIdsRead))) === true;
+    (await hasMoreRows(store, "ledger")) || (await ifAllowed(hasMoreRows(store, "inbox_history"))) === true;
   const everywhere = query.get("everywhere") !== null || !(await isLarge());
   const named = everywhere ? await allNames(store, text, {}) : [];
   const { found: quickly, stored, history } = await find(store, redaction, text);

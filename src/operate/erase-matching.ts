@@ -10,15 +10,10 @@ import { homeOf, isHomeOf } from "../store/many-schemas/home.ts";
 import { homeName } from "../store/many-schemas/schema-stores.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
 import { lineageOf } from "../store/replay/find-decisions.ts";
-import {
-  erasing,
-  lockChain,
-  mayEraseHistory,
-  namedEffects,
-  refuseOtherEffects,
-  type Erased,
-  type ErasedEffect,
-} from "../store/retention/erase.ts";
+import { mayEraseHistory, type Erased } from "../store/retention/erase.ts";
+import { namedEffects } from "../store/retention/find-effects.ts";
+import { erasing, lockChain } from "../store/retention/lock-chain.ts";
+import { refuseOtherEffects, type ErasedEffect } from "../store/retention/stored-effects.ts";
 import * as stored from "../store/retention/erase-found.ts";
 import {
   digestsOf,
@@ -197,7 +192,7 @@ const fittingEffects = (
     const effects = [...found.effects.values()].flatMap(({ digest }) => digest ?? []);
     const start = { digests, entries: [], effects, reachesHistory, discard: false, inHand };
     const { own } = await lockChain(tx, start, named);
-    return [...own, ...(await namedEffects(tx, reachesHistory, named)).filter((one) => !one.hasContent)];
+    return [...own, ...(await namedEffects(tx, start, named)).filter((one) => !one.hasContent)];
   });
 
 /** An effect or an error of a message that matches is a part of that message. */

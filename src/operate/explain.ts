@@ -1,22 +1,21 @@
 import { invalidOption } from "../errors.ts";
 import { identityDigest } from "../message/identity.ts";
-import { derivedEffectId, effectDigest, isDerivedEffectId } from "../outbox/effect-id.ts";
+import { derivedEffectId, isDerivedEffectId } from "../outbox/effect-id.ts";
 import { effectEnds } from "../store/effects/effect-results.ts";
 import { findByWireId } from "../store/explain/by-wire-id.ts";
 import { effectsOfMessage } from "../store/explain/effects-of-message.ts";
 import {
   findNames,
   findTraces,
+  historyNames,
   mostFound,
   type IdentityFilter,
   type TraceName,
   type Traces,
 } from "../store/explain/find-traces.ts";
-import { knownDigests, recentProducers } from "../store/explain/search.ts";
-import { historyNames } from "../store/explain/history-names.ts";
 import { historyOfMessages } from "../store/history/find-history.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
-import { queueStatus } from "../store/queue/queue-status.ts";
+import { likelyEffects } from "../store/retention/find-effects.ts";
 import type { Store } from "../store/store.ts";
 import { readRouteNames, type RouteNames } from "../store/queue/route-names.ts";
 import type { Redaction } from "./redact.ts";
@@ -27,7 +26,7 @@ import { effectCauses, type EffectCause } from "./effect-causes.ts";
 import { holdingPauses, type HoldingPause, type PausesOf } from "./holding-pauses.ts";
 import type { ShownBody } from "./show-entry.ts";
 import { transaction } from "../store/connection.ts";
-import { destinationHistories, type EffectHistoryOutcome } from "../store/history/destination-history.ts";
+import type { EffectHistoryOutcome } from "../store/history/destination-history.ts";
 import { resendWaits } from "../store/history/resend-effects.ts";
 import { storedIdentity } from "./stored-identity.ts";
 
@@ -266,30 +265,11 @@ async function withHistory(store: Store, redaction: Redaction, one: Explanation)
 async function effectsOf(store: Store, one: Explanation): Promise<readonly TraceName[]> {
   if (one.ledger?.processedAt !== undefined) return effectsOfMessage(store, one);
   if (one.state !== "applied" || isOnlyIgnored(one)) return [];
-  const histories = (await ifAllowed(destinationHistories(store))) ?? [];
-  const destinations = [...(await queueStatus(store, 1)), ...histories].flatMap(
-    ({ destination }) => destination ?? [],
-  );
-  const producers = [...new Set([one.consumer!, ...(await recentProducers(store))])].slice(0, 10);
-  const senders = [...new Set([one.tenant, ""])].flatMap((tenant) =>
-    producers.map((producer) => ({ tenant, producer })),
-  );
-  const found: TraceName[] = [];
-  // A handler's effects are numbered without gaps.
-  for (let index = 0; index < 30; index++) {
-    const id = derivedEffectId(one.digest, index);
-    const names = destinations.flatMap((destination) =>
-      senders.map((sender) => ({ ...sender, destination, id })),
-    );
-    const byDigest = new Map(names.map((name) => [effectDigest(name.destination, name), name]));
-    const digests = [...byDigest.keys()];
-    const traced = names.length === 0 ? [] : await knownDigests(store, digests);
-    const kept = histories.length === 0 ? [] : await historyOfMessages(store, digests);
-    const known = [...new Set([...traced, ...kept.map(({ row }) => row.digest)])];
-    if (known.length === 0) break;
-    found.push(...known.map((digest) => byDigest.get(digest)!));
-  }
-  return found;
+  const ids = Array.from({ length: 30 }, (_, index) => derivedEffectId(one.digest, index));
+  const find = (reachesHistory: boolean) =>
+    transaction(store, (tx) => likelyEffects(tx, { digests: [], tenant: one.tenant, reachesHistory }, ids));
+  const found = (await ifAllowed(find(true))) ?? (await find(false));
+  return ids.flatMap((id) => found.filter((effect) => effect.id === id));
 }
 
 function withRoute(one: Explanation, routes: RouteNames): Explanation {

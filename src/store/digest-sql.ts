@@ -4,3 +4,7 @@ export const among = (parameter: string, type = "uuid"): string =>
 
 /** A digest as 32 hex digits. */
 export const hexOf = (digest: string): string => `replace(${digest}::text, '-', '')`;
+
+/** Whether a column has the digest that `hex` gives in hex digits, or a `siblingDigest` of it. An index on the column finds these. */
+export const isSibling = (column: string, hex: string): string =>
+  `${column} between rpad(left(${hex}, 20), 32, '0')::uuid and rpad(left(${hex}, 20), 32, 'f')::uuid`;

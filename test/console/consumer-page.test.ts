@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { hasMoreIds } from "../../src/store/explain/last-applied.ts";
+import { hasMoreRows } from "../../src/store/explain/has-more-rows.ts";
 import { put, testStore } from "../operate/quarantine/support.ts";
 import { keepLog } from "../support/log.ts";
 import { desk } from "./desk.ts";
@@ -28,5 +28,8 @@ test("a consumer's page shows what fails, what is in quarantine, and what it app
   );
   assert.doesNotMatch(text, /foreign|Applied last[^]*stays/);
   assert.equal((await get("/consumer?consumer=acounting")).status, 404);
-  assert.deepEqual([await hasMoreIds(store, 3), await hasMoreIds(store, 4)], [true, false]);
+  assert.deepEqual(
+    [await hasMoreRows(store, "ledger", 3), await hasMoreRows(store, "ledger", 4)],
+    [true, false],
+  );
 });

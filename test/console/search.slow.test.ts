@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { testOutbox } from "../support/outbox.ts";
-import { mostIdsRead } from "../../src/store/explain/last-applied.ts";
+import { mostIdsRead } from "../../src/store/explain/has-more-rows.ts";
 import { consumer, put, testStore } from "../operate/quarantine/support.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { desk } from "./desk.ts";

@@ -1,6 +1,6 @@
 import { carryOutErase, checkSearch, planErase, type ErasedMatching } from "../../operate/erase-matching.ts";
 import { isStoredName } from "../../store/explain/stored-name.ts";
-import type { ErasedEffect } from "../../store/retention/erase.ts";
+import type { ErasedEffect } from "../../store/retention/stored-effects.ts";
 import type { EraseLeft } from "../../store/retention/erase-found.ts";
 import type { EraseSearch } from "../../store/retention/find-to-erase.ts";
 import { confirmAtMost, deciderOf, withStore, type DecisionOptions } from "../command.ts";

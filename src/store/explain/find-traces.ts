@@ -12,7 +12,7 @@ import { isLiveSchedule } from "../workers/schedule.ts";
 import { ignoredDigestSql } from "../ledger/ignored.ts";
 import { isOwn } from "../../message/hidden.ts";
 import { hideInResponse } from "../../message/hide-echo.ts";
-import { givenValue, hasProducer, hasValue, soughtProducer, soughtValue } from "../decoded-values.ts";
+import { hasProducer, hasValue, soughtProducer, soughtValue } from "../decoded-values.ts";
 
 /** An attempt that failed, or any attempt to send an effect. */
 export interface AttemptRow {
@@ -143,25 +143,24 @@ export const nameValues = (
   soughtProducer(store, filter.producer, "possible"),
 ];
 
-/** A scan of four tables: an id alone is not a key. */
-const findSql = `
-select ${queueColumns("i.queue")}, i.tenant, i.producer, i.message_id as id
-  from (select m.consumer as queue, m.tenant, m.producer, m.message_id from inbox.ledger m where ${hasValue("m.message_id", "$1", "m.consumer")}
-        union
-        select a.queue, a.tenant, a.producer, a.message_id from inbox.attempt a where ${hasValue("a.message_id", "$1", "a.queue")}
-        union
-        select w.queue, w.tenant, w.producer, w.message_id from inbox.waiting w where ${hasValue("w.message_id", "$1", "w.queue")}
-        union
-        select b.queue, e.tenant, e.producer, e.id
-          from inbox.effect_bundle b
-         cross join unnest(b.tenants::text[], b.producers::text[], b.ids::text[]) as e (tenant, producer, id)
-         where e.id = ${givenValue("$1")}) i
- where i.tenant is not null
-   and ($2::text is null or i.queue = $2::text)
-   and ($3::text is null or i.tenant = $3::text)
-   and ${hasProducer("i.producer", "$4", "i.queue")}
+/** Scans: an id alone is not a key, and every message would have to write another index. */
+const namesSql = (rows: string): string => `
+select distinct ${queueColumns("i.queue")}, i.tenant, i.producer, i.message_id as id
+  from (${rows}) i (queue, tenant, producer, message_id)
+ where ${hasValue("i.message_id", "$1", "i.queue")} and i.tenant is not null
+   and ($2::text is null or i.queue = $2::text) and ($3::text is null or i.tenant = $3::text) and ${hasProducer("i.producer", "$4", "i.queue")}
  order by 1, 2, 3, 4
  limit ${mostFound}`;
+
+const findSql = namesSql(`
+select m.consumer, m.tenant, m.producer, m.message_id from inbox.ledger m
+union all select a.queue, a.tenant, a.producer, a.message_id from inbox.attempt a
+union all select w.queue, w.tenant, w.producer, w.message_id from inbox.waiting w
+union all select b.queue, e.* from inbox.effect_bundle b cross join unnest(b.tenants::text[], b.producers::text[], b.ids::text[]) e`);
+
+const inHistorySql = namesSql(
+  "select h.consumer, h.tenant, h.producer, h.message_id from inbox.inbox_history h",
+);
 
 /** Records that a log's offset tells apart have no row. By a scan: there is a row for each log of each consumer. */
 const findRecordsSql = `
@@ -190,20 +189,18 @@ select now() as at, m.digest is not null as "inLedger", m.processed_at as "proce
                         and inbox.digest_of(b.queue, e.tenant, e.producer, e.id) = $1::text::uuid
                       limit 1) b on true`;
 
-/** By attempt_digest. */
-const attemptsSql = `
+const lastAttempts = (which: string): string => `
 select * from (
   select a.at, a.outcome, a.code, a.error, a.handler_version as "handlerVersion", a.source, a.status, a.took_ms as "tookMs",
          case when a.outcome <> 'failed' then a.result end as result
-    from inbox.attempt a where a.digest = $1::text::uuid order by a.at desc limit 100) last
+    from inbox.attempt a where ${which} order by a.at desc limit 100) last
  order by at`;
 
+/** By attempt_digest. */
+const attemptsSql = lastAttempts("a.digest = $1::text::uuid");
+
 /** By attempt_awaited. These failures do not count as attempts, so they have no `digest`. */
-const uncountedSql = `
-select * from (
-  select a.at, a.outcome, a.code, a.error, a.handler_version as "handlerVersion", a.source, a.status, a.took_ms as "tookMs"
-    from inbox.attempt a where a.queue = $2::text and a.awaited = $1::text::uuid order by a.at desc limit 100) last
- order by at`;
+const uncountedSql = lastAttempts("a.queue = $2::text and a.awaited = $1::text::uuid");
 
 /** By primary keys, and the first message with the same key by waiting_line or as in `firstOfKey`. */
 const waitingSql = `
@@ -253,6 +250,10 @@ export async function findNames(
   const records = await query<{ consumer: string; producer: string }>(store, findRecordsSql, values);
   return records.map((record) => ({ ...record, tenant: tenant ?? "", id }));
 }
+
+/** The same for the history. */
+export const historyNames = (store: StoreCore, id: string, filter: IdentityFilter): Promise<TraceName[]> =>
+  query(store, inHistorySql, nameValues(store, id, filter));
 
 /** Everything that is known of one message or effect. `digest`: of its name. */
 export const findTraces = (store: StoreCore, name: TraceName, digest: string): Promise<Traces> =>

@@ -1,5 +1,5 @@
 import type { Identity } from "../../message/message.ts";
-import { onlyValue, query, type StoreCore } from "../connection.ts";
+import { query, type StoreCore } from "../connection.ts";
 import { comparable } from "../safe-text.ts";
 
 /** A message that a consumer has applied. */
@@ -7,9 +7,6 @@ export interface AppliedMessage extends Identity {
   readonly processedAt: Date;
   readonly handlerVersion: string;
 }
-
-/** No index orders ids by time or by their text. The console reads so many without asking. */
-export const mostIdsRead = 200_000;
 
 /** A scan of the ledger, because every claim would have to write another index. */
 const lastSql = `
@@ -19,16 +16,9 @@ select m.tenant, m.producer, m.message_id as id, m.processed_at as "processedAt"
  order by m.processed_at desc, m.message_id desc
  limit $2::int`;
 
-/** A scan that ends after so many rows. */
-const largerSql = "select exists (select from inbox.ledger offset $1::int) as larger";
-
 /** The messages that a consumer applied last, newest first. Reads all ids. */
 export const lastApplied = (
   store: StoreCore,
   consumer: string,
   limit: number,
 ): Promise<readonly AppliedMessage[]> => query(store, lastSql, [comparable(consumer), limit]);
-
-/** Whether the ledger holds more than so many ids. */
-export const hasMoreIds = (store: StoreCore, ids: number): Promise<boolean> =>
-  onlyValue(query(store, largerSql, [ids]));

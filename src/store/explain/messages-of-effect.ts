@@ -3,7 +3,7 @@ import { query, type StoreCore } from "../connection.ts";
 import { ignoredVersion } from "../ledger/ignored.ts";
 import { comparable } from "../safe-text.ts";
 import type { Traces } from "./find-traces.ts";
-import { hasMoreIds, mostIdsRead } from "./last-applied.ts";
+import { hasMoreRows } from "./has-more-rows.ts";
 
 /** A message by its whole name. */
 export interface MessageName extends Identity {
@@ -34,6 +34,6 @@ export const messagesOfTransaction = async (
   store: StoreCore,
   effect: Traces,
 ): Promise<readonly MessageName[]> =>
-  (await hasMoreIds(store, mostIdsRead))
+  (await hasMoreRows(store, "ledger"))
     ? []
     : query<MessageName>(store, byTimeSql, [effect.digest, comparable(effect.id)]);

@@ -1,5 +1,6 @@
 import { storableKey } from "../../message/check-message.ts";
 import { query, type StoreCore } from "../connection.ts";
+import { nearKey } from "../queue/by-key.ts";
 import { queueColumns, type QueueFilter } from "../queue/queue-name.ts";
 import { nameValues, type IdentityFilter } from "./find-traces.ts";
 import { givenValue, hasProducer, hasValue } from "../decoded-values.ts";
@@ -22,13 +23,15 @@ export interface Keyed extends QueueFilter {
   readonly entry?: string | undefined;
 }
 
-/** A scan of three tables: no index has the keys of all their rows. */
+/** By `nearKey`, and scans of quarantine and of the bundles. */
 const keyedSql = `
 select ${queueColumns("k.queue")}, k.tenant, k.producer, k.id, max(k.type) as type, min(k.at) as at, k.entry::text as entry
   from (select w.queue, w.tenant, w.producer, w.message_id as id, w.message_type as type, w.stored_at as at, null::bigint as entry
-          from inbox.waiting w where ${hasValue("w.message_key", "$1", "w.queue")} and w.digest is not null
+          from inbox.waiting w where ${hasValue("w.message_key", "$1", "w.queue")} and w.digest is not null and ${nearKey("$1")}
         union all
-        select q.queue, q.tenant, q.producer, q.message_id, q.message_type, q.first_failed_at, case when q.digest is null then q.id end
+        select q.queue, q.tenant, q.producer, q.message_id, q.message_type,
+               least(q.first_failed_at, (select w.stored_at from inbox.waiting w where w.position = q.position and w.digest = q.digest)),
+               case when q.digest is null then q.id end
           from inbox.quarantine q where ${hasValue("q.message_key", "$1", "q.queue")} and (q.digest is not null or q.status = 'open')
         union all
         select b.queue, e.tenant, e.producer, e.id, e.type, b.requested_at, null

@@ -5,6 +5,8 @@ import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { comparable, isRowId, within } from "../safe-text.ts";
 import { endPause, endTenantsPause } from "../workers/report.ts";
+import { allSlots } from "../effects/producers.ts";
+import { nearKey } from "./by-key.ts";
 import { awaitsEarlier } from "./earlier-messages.ts";
 import { lookAgain } from "./parked.ts";
 import { destinationQueue, queueColumns, queueOf, type QueueFilter } from "./queue-name.ts";
@@ -123,18 +125,20 @@ export const bundledSql =
 /** At least the next 1,000 effects, which become rows as when a relay takes them. */
 export const unpackSql = "select inbox.unpack($1::text, 1000)";
 
-/** By primary key, in its order. */
+/** By primary key, in its order, or by a key. */
 const listSql = `
 select ${waitingColumns}
   from inbox.waiting w
- where ${matchesFilter}
+ where ${matchesFilter} and ${nearKey("$6")}
    and ($10::text is null or w.position > $10::text::bigint)
  order by w.position
  limit $11::int`;
 
-/** Effects in bundles are counted there. */
+/** Effects in bundles are counted there. The other effects of a tenant by waiting_tenant and waiting_behind. */
 const countSql = `
-select ((select count(*) from inbox.waiting w where ${matchesFilter})
+select ((select count(*) from inbox.waiting w where ${matchesFilter} and ${nearKey("$6")}
+            and ($3::text is null or starts_with($1::text, '>') is not true or w.state = 'behind'
+                 or w.state in ('ready', 'scheduled') and starts_with(w.queue, '>') and w.slot = any (array(select s.slot from ${allSlots("$1::text")}))))
         + (select count(*)
              from inbox.effect_bundle b
             cross join unnest(b.tenants::text[], b.producers::text[], b.ids::text[], b.keys::text[], b.types::text[])

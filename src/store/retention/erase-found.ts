@@ -4,20 +4,16 @@ import { digestStem } from "../../message/identity.ts";
 import { textSearch } from "../../message/text-search.ts";
 import { numberArray, textArray } from "../array.ts";
 import { ignore } from "../../errors.ts";
-import { query, transaction, undone } from "../connection.ts";
+import { columnOf, query, queryByIndex, transaction, undone } from "../connection.ts";
 import { insertDecision, type Decider, type NewDecision } from "../quarantine/decision.ts";
 import { comparable } from "../safe-text.ts";
 import { textName } from "../sealer.ts";
 import { among } from "../digest-sql.ts";
-import {
-  eraseFilters,
-  eraseLocked,
-  erasing,
-  lockChain,
-  type Erased,
-  type ErasedEffect,
-  type Locked,
-} from "./erase.ts";
+import { queuesSql } from "../stuck/queue-names.ts";
+import type { Erased } from "./erase.ts";
+import { eraseFilters, eraseLocked } from "./erase-rows.ts";
+import { erasing, lockChain, type Locked } from "./lock-chain.ts";
+import { followsFrom, type ErasedEffect } from "./stored-effects.ts";
 import { digestsOf, type EraseSearch, type Match, type Place } from "./find-to-erase.ts";
 
 /** Something that matches, and was not erased. */
@@ -60,7 +56,7 @@ export interface Part {
   readonly errors: readonly string[];
   /** The effects of all parts, by digest. */
   readonly matching: ReadonlyMap<string, Match>;
-  /** See `linkedEffects`. */
+  /** See `findEffects`. */
   readonly named: readonly ErasedEffect[] | undefined;
   readonly decision: NewDecision;
   readonly discard: boolean;
@@ -140,10 +136,11 @@ export const erasePart = (
     const bodies = locked.bodies.filter(({ digest, position, waits }) =>
       digest && (waits || !conflicts.has(position)) ? going.has(digest) : positions.has(position),
     );
+    const derived = chain.own.flatMap((one) => (followsFrom(one, going) ? one.digest : []));
     const targets = {
       digests: digests.filter((digest) => going.has(digest)),
       entries: entries.filter((entry) => going.has(entry)),
-      effects: others.filter((effect) => !isUnsent.has(effect)),
+      effects: [...others, ...derived].filter((effect) => !isUnsent.has(effect)),
       applied: messages.flatMap((one) => one.applied ?? []),
       ignored,
       reachesHistory,
@@ -247,23 +244,20 @@ export async function countStaying({ store, names }: Place, search: EraseSearch)
   return (await query<EraseStaying>(store, stayingSql, values))[0]!;
 }
 
-/** By scans. The detours of a consumer have names of their own. */
+/** One probe for each queue, and a scan of the decided entries. The detours of a consumer have names of their own. */
 const consumersSql = `
-select c.name from (select k.consumer as name from inbox.retention k union select w.queue from inbox.waiting w
-                    union select q.queue from inbox.quarantine q) c
+select c.name from (select k.consumer as name from inbox.retention k union select q.queue from inbox.quarantine q where q.status <> 'open'
+                    union (${queuesSql({ open: "inbox.quarantine t where t.status = 'open'" })})) c
  where not starts_with(c.name, '>')`;
 
 /** The consumers that have used a schema. */
-export const consumersIn = async (store: Place["store"]): Promise<readonly string[]> =>
-  (await query<{ readonly name: string }>(store, consumersSql)).map(({ name }) => name);
+export const consumersIn = (store: Place["store"]): Promise<readonly string[]> =>
+  columnOf("name", queryByIndex(store, consumersSql));
 
 /** A scan of a small table. */
 const correctionsSql = `
 select distinct r.consumer as name from inbox.replay r where r.policy = 'compensate' and r.of_consumer ${among("$1", "text")}`;
 
 /** The names under which corrections have handled a consumer's messages. A rebuild makes another consumer, which may have messages of its own. */
-export const correctionsOf = async (
-  store: Place["store"],
-  names: readonly string[],
-): Promise<readonly string[]> =>
-  (await query<{ readonly name: string }>(store, correctionsSql, [textArray(names)])).map(({ name }) => name);
+export const correctionsOf = (store: Place["store"], names: readonly string[]): Promise<string[]> =>
+  columnOf("name", query(store, correctionsSql, [textArray(names)]));

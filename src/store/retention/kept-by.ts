@@ -1,69 +1,50 @@
+import { identityDigest } from "../../message/identity.ts";
 import type { Identity } from "../../message/message.ts";
-import { textArray } from "../array.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
-import { hexOf } from "../digest-sql.ts";
-import { mayEraseHistory, storedEffects } from "./erase.ts";
-import { requestedWith } from "./requested-with.ts";
+import { isSibling } from "../digest-sql.ts";
+import { historySources } from "../history/find-history.ts";
+import { mayEraseHistory } from "./erase.ts";
+import { consumersIn } from "./erase-found.ts";
+import { findEffects } from "./find-effects.ts";
+import { storedEffects } from "./stored-effects.ts";
 
-const isMessage = (row: string): string =>
-  `${row}.tenant = $1::text and ${row}.producer = $2::text and ${row}.message_id = $3::text`;
+const isMessage = (row: string): string => isSibling(`${row}.digest`, "$1::text");
 
-/** Scans of waiting and quarantine: this is done rarely. Responses by primary key, for each consumer that was ever used. */
-const keptSql = `
-select w.queue as consumer from inbox.waiting w
- where ${isMessage("w")} and not starts_with(w.queue, '>') and w.payload is not null
-union
-select q.queue from inbox.quarantine q
- where (${isMessage("q")} or q.repaired_digest = inbox.digest_of(q.queue, $1::text, $2::text, $3::text))
-   and not starts_with(q.queue, '>') and (coalesce(q.original_payload, q.repaired_payload) is not null or q.error <> 'erased')
-union
-select r.consumer from inbox.retention k
-  join inbox.response r on r.digest = inbox.digest_of(k.consumer, $1::text, $2::text, $3::text)
-union
-select a.queue from inbox.retention k
-  join inbox.attempt a on a.digest = inbox.digest_of(k.consumer, $1::text, $2::text, $3::text) and a.error <> 'erased'`;
-
-/** By a scan of a small table. */
-const digestsSql = `
-select distinct k.consumer, ${hexOf("inbox.digest_of(k.consumer, $1::text, $2::text, $3::text)")} as digest from inbox.retention k where k.consumer not in ('', '>')`;
-
-/** By primary key, for each consumer that has a history. */
-const inHistorySql = `
-select h.consumer from inbox.inbox_history h
- where h.digest = any (array(select inbox.digest_of(c, $1::text, $2::text, $3::text) from unnest($4::text::text[]) c)) and h.headers is not null`;
+/** By the indexes on digests. */
+const keptSql = (reachesHistory: boolean): string => `
+select from inbox.waiting w
+ where w.payload is not null and ${isMessage("w")} and w.position = any (array(
+         select m.position from inbox.message m where ${isMessage("m")} union all select q.position from inbox.quarantine q where ${isMessage("q")}))
+union all select from inbox.quarantine q
+ where (${isMessage("q")} or q.repaired_digest = $1::text::uuid) and (coalesce(q.original_payload, q.repaired_payload) is not null or q.error <> 'erased')
+union all select from inbox.response r where r.digest = $1::text::uuid
+union all select from inbox.attempt a where a.digest = $1::text::uuid and a.error <> 'erased'
+${reachesHistory ? "union all select from inbox.inbox_history h where h.digest = $1::text::uuid and h.headers is not null" : ""}`;
 
 /** The consumers that have the payload of a message, a response to it, or something of its errors or effects. */
-export const keptBy = (store: StoreCore, { tenant, producer, id }: Identity): Promise<readonly string[]> =>
-  transaction(store, async (connection) => {
-    const consumers = async (sql: string, values?: readonly string[]): Promise<string[]> =>
-      (await connection.rows<{ readonly consumer: string }>(sql, values)).map(({ consumer }) => consumer);
-    const found = await consumers(keptSql, [tenant, producer, id]);
-    const reachesHistory = await mayEraseHistory(connection);
-    for (const { consumer, digest } of await connection.rows<Record<"consumer" | "digest", string>>(
-      digestsSql,
-      [tenant, producer, id],
-    )) {
-      const own = (await requestedWith(connection, [digest])).flatMap((one) =>
-        one.isShared ? [] : one.effects,
-      );
-      const effects = await storedEffects(connection, { digests: [digest], effects: own, reachesHistory });
-      if (effects.some(({ hasContent }) => hasContent)) found.push(consumer);
-    }
-    if (!reachesHistory) return [...new Set(found)].sort();
-    const keeping = textArray(
-      await consumers("select consumer from inbox.history_routes() where not starts_with(consumer, '>')"),
-    );
-    return [
-      ...new Set([...found, ...(await consumers(inHistorySql, [tenant, producer, id, keeping]))]),
-    ].sort();
-  });
+export async function keptBy(store: StoreCore, identity: Identity): Promise<readonly string[]> {
+  const reachesHistory = await transaction(store, mayEraseHistory);
+  const keeping = reachesHistory ? (await historySources(store)).map(({ consumer }) => consumer) : [];
+  const found: string[] = [];
+  for (const consumer of new Set([...keeping, ...(await consumersIn(store))])) {
+    const of = { digests: [identityDigest(consumer, identity)], tenant: identity.tenant, reachesHistory };
+    const isKept = await transaction(store, async (connection) => {
+      if ((await connection.rows(keptSql(reachesHistory), of.digests)).length > 0) return true;
+      const { linked, derived } = await findEffects(connection, of);
+      const effects = [...derived, ...linked.flatMap((one) => one.effects)];
+      return (await storedEffects(connection, effects, reachesHistory)).some((one) => one.hasContent);
+    });
+    if (isKept) found.push(consumer);
+  }
+  return found.sort();
+}
 
-/** By a scan of quarantine, and primary keys. */
+/** By quarantine_unnamed and primary keys. */
 const unnamedSql = `
 select q.id::text as id from inbox.quarantine q
- where q.queue = $1::text and q.digest is null
+ where q.queue = $1::text and num_nulls(q.digest) = 1
    and (q.original_headers is not null
-        or exists (select from inbox.waiting w where w.position = q.position and w.digest is null))
+        or exists (select from inbox.waiting w where w.position = q.position and w.digest is null offset 0))
  order by q.id`;
 
 /** The entries of a consumer that keep a delivery without an id. Any message may be in it, such as one of the same batch. */

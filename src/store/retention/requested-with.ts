@@ -1,36 +1,76 @@
-import { hexArray } from "../array.ts";
+import { hexArray, textArray } from "../array.ts";
 import { columnOf, type Connection } from "../connection.ts";
+import { among, hexOf } from "../digest-sql.ts";
 
 /** A transaction that has applied some of the messages, and the effects that it has requested. */
 export interface Requested {
+  /** When it began. `undefined`: unknown, so the effects may be those of other messages too. */
+  readonly at?: string;
   readonly messages: readonly string[];
   readonly tenants: readonly string[];
+  /** Without those in bundles. */
   readonly effects: readonly string[];
-  /** Whether the effects may be those of other messages too. */
-  readonly isShared: boolean;
+}
+
+/** For more messages, one scan costs less than a search for each. */
+export const fewMessages = 50;
+
+/** An effect with an id of its own only has the time of its message. By primary keys, effect_requested and a scan of the bundles. */
+const requestedSql = (areFew: boolean): string => `
+with applied as (
+  select m.processed_at as at, json_agg(${hexOf("m.digest")}) as messages, json_agg(distinct m.tenant) as tenants
+    from inbox.ledger m where m.digest ${among("$1")} and m.processed_at is not null group by 1
+)
+select to_json(a.at) #>> '{}' as at, a.messages, a.tenants, coalesce(f.effects, '[]') as effects
+  from applied a
+  left join (select f.requested_at as at, json_agg(${hexOf("f.digest")}) as effects from inbox.effect f
+              where f.requested_at ${areFew ? "= any (array(select at from applied))" : "in (select at from applied)"} group by 1) f on f.at = a.at
+ where f.at is not null or a.at in (select b.requested_at from inbox.effect_bundle b)`;
+
+/** The effects that were requested together with messages. */
+export async function requestedWith(
+  connection: Connection,
+  digests: readonly string[],
+): Promise<Requested[]> {
+  if (digests.length === 0) return [];
+  if (digests.length > fewMessages) return connection.rows(requestedSql(false), [hexArray(digests)]);
+  // The planner expects a BRIN index to be useless once pages are used again, or for several times.
+  void connection.rows("set local enable_seqscan = off");
+  const requested = await connection.rows<Requested>(requestedSql(true), [hexArray(digests)]);
+  void connection.rows("set local enable_seqscan to default");
+  return requested;
 }
 
 /** During a rename, one transaction stores a message's id under two names. */
-const identity = "(m.tenant, m.producer, m.message_id)";
+const sharedSql = (which: string): string => `
+select distinct to_json(o.processed_at) #>> '{}' as at from inbox.ledger o
+ where o.processed_at ${among("$2", "timestamptz")} ${which}
+   and (o.processed_at, o.tenant, o.producer, o.message_id) not in (
+         select m.processed_at, m.tenant, m.producer, m.message_id from inbox.ledger m where m.digest ${among("$1")} and m.processed_at is not null)`;
 
-/** An effect with an id of its own only has the time of its message. By one scan of the ledger, and effect_requested. */
-const requestedSql = `
-with applied as (
-  select m.processed_at as at, json_agg(replace(m.digest::text, '-', '')) filter (where d is not null) as messages,
-         json_agg(distinct m.tenant) filter (where d is not null) as tenants,
-         count(distinct ${identity}) > count(distinct ${identity}) filter (where d is not null) as shared
-    from inbox.ledger m left join unnest($1::text::uuid[]) d on d = m.digest
-   where m.processed_at in (select o.processed_at from inbox.ledger o where o.digest in (select unnest($1::text::uuid[])))
-   group by 1
-)
-select a.messages, a.tenants, f.effects, a.shared as "isShared"
-  from applied a
-  join (select f.requested_at as at, json_agg(replace(f.digest::text, '-', '')) as effects from inbox.effect f
-         where f.requested_at in (select at from applied) group by 1) f on f.at = a.at`;
-
-/** The effects that were requested together with messages. */
-export const requestedWith = (connection: Connection, digests: readonly string[]): Promise<Requested[]> =>
-  connection.rows(requestedSql, [hexArray(digests)]);
+/**
+ * Those of the `times` at which a transaction has applied other messages too. It tries the `others` by primary key. But only a scan of the
+ * ledger proves that a message was alone: the rows of a transaction go wherever a page has room.
+ */
+export async function sharedTimes(
+  connection: Connection,
+  digests: readonly string[],
+  { times, others }: Record<"times" | "others", readonly string[]>,
+): Promise<ReadonlySet<string>> {
+  const find = async (which: string, open: readonly string[], ...more: string[]): Promise<string[]> =>
+    open.length === 0
+      ? []
+      : columnOf("at", connection.rows(sharedSql(which), [hexArray(digests), textArray(open), ...more]));
+  const shared = new Set(await find(`and o.digest ${among("$3")}`, times, hexArray(others)));
+  return shared.union(
+    new Set(
+      await find(
+        "",
+        times.filter((at) => !shared.has(at)),
+      ),
+    ),
+  );
+}
 
 /**
  * Scans, if there is such a message. A route may keep no ids, or keep them for a shorter time than its history. An effect that has the time
@@ -45,7 +85,7 @@ with applied as (
      and not exists (select from inbox.ledger m where m.digest = h.digest offset 0)
    group by 1
 )
-select a.messages, a.tenants, f.effects, true as "isShared"
+select a.messages, a.tenants, f.effects
   from applied a
   join (select date_trunc('minute', f.at) as at, json_agg(replace(f.digest::text, '-', '')) as effects
           from (select f.digest, f.requested_at as at from inbox.effect f
@@ -57,13 +97,3 @@ select a.messages, a.tenants, f.effects, true as "isShared"
 /** The effects that were requested around the time of those messages that only a history knows. */
 export const requestedNear = (connection: Connection, digests: readonly string[]): Promise<Requested[]> =>
   connection.rows(nearSql, [hexArray(digests)]);
-
-/** By primary keys, effect_requested and a scan of the bundles. */
-const withEffectsSql = `
-select replace(m.digest::text, '-', '') as digest from inbox.ledger m
- where m.digest in (select unnest($1::text::uuid[]))
-   and m.processed_at in (select f.requested_at from inbox.effect f union all select b.requested_at from inbox.effect_bundle b)`;
-
-/** Those of the messages whose transaction has requested an effect. */
-export const withEffects = async (connection: Connection, digests: readonly string[]): Promise<string[]> =>
-  columnOf("digest", connection.rows(withEffectsSql, [hexArray(digests)]));

@@ -25,7 +25,7 @@ on conflict (consumer, producer) do update set window_ms = excluded.window_ms, w
  * While a message is known, so are the effects that its handler requested. A null is a window without end. Without a window of their own,
  * effects are kept for 30 days at least, as ids are.
  */
-const effectsSql = `
+export const effectsWindowSql = `
 select case when bool_and(r.window_ms is not null) is not false
             then greatest(max(r.window_ms), case when bool_or(r.consumer = '>') is not true then 30 * 86400000::bigint end) end::float8
   from inbox.retention r
@@ -77,4 +77,4 @@ export const countOlder = (store: StoreCore, scope: RetentionScope, windowMs: nu
 
 /** How long effects are kept: at least as long as the longest window of a consumer. `undefined`: none are deleted. */
 export const effectsWindow = (store: StoreCore): Promise<number | undefined> =>
-  onlyValue(query(store, effectsSql));
+  onlyValue(query(store, effectsWindowSql));

@@ -1,14 +1,14 @@
 import { queryByIndex, type StoreCore } from "../connection.ts";
 import { queuesIn, waitingLists } from "../queue/queue-status.ts";
 
-/** Each with the condition of an index that begins with the queue. */
-const lists = { ...waitingLists, awaited: "inbox.attempt t where t.awaited is not null" };
+/** Selects the queues of `waitingLists` and of more lists, each with the condition of an index that begins with the queue. */
+export function queuesSql(more: Readonly<Record<string, string>> = {}): string {
+  const lists = Object.entries({ ...waitingLists, ...more });
+  const names = lists.map(([name]) => `select queue from ${name} where queue is not null`);
+  return `with recursive ${lists.map(queuesIn).join(", ")} ${names.join(" union ")}`;
+}
 
-const namesSql = `
-with recursive ${Object.entries(lists).map(queuesIn).join(", ")}
-${Object.keys(lists)
-  .map((name) => `select queue from ${name} where queue is not null`)
-  .join(" union ")}`;
+const namesSql = queuesSql({ awaited: "inbox.attempt t where t.awaited is not null" });
 
 /** The queues in which something may wait. */
 export const queueNames = async (store: StoreCore): Promise<readonly string[]> =>

@@ -4,7 +4,7 @@ import { createMessage } from "../../../src/message/create-message.ts";
 import { withScope } from "../../../src/message/id-scope.ts";
 import { refuseUnknown } from "../../../src/operate/known-names.ts";
 import { transaction } from "../../../src/store/connection.ts";
-import { hasMoreHistory } from "../../../src/store/explain/history-names.ts";
+import { hasMoreRows } from "../../../src/store/explain/has-more-rows.ts";
 import { isStoredName } from "../../../src/store/explain/stored-name.ts";
 import { oldHistory } from "../../../src/store/history/old-history.ts";
 import { keepLog } from "../../support/log.ts";
@@ -33,7 +33,7 @@ export const historyOperations: Operations = {
     for (const filter of [{ text: "ann" }, { key: "k" }, { type: "order" }, { tenant: "t" }])
       found.push((await place.admin.listHistory({ ...filter, consumer: "listed" })).rows.length);
     const [one] = await place.admin.explain({ id: "long" });
-    return [found, one?.history?.length, await hasMoreHistory(place.store, 0)];
+    return [found, one?.history?.length, await hasMoreRows(place.store, "inbox_history", 0)];
   },
   "look for a name with spaces around it": ({ store }) =>
     Promise.all(

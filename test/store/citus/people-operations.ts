@@ -358,6 +358,9 @@ export const peopleOperations: Operations = {
     return [
       erased,
       many.map(({ matched }) => matched),
+      await admin
+        .erase("people", { ...shop, id: "waits" }, ann, { effects: [{ destination: "mail", id: "unknown" }] })
+        .catch((error: Error) => error.message),
       await admin.keptBy({ ...shop, id: "1" }),
       (await unnamedEntries(store, "people")).length,
     ];

@@ -216,7 +216,7 @@ test("an erasure clears each column that says so", async (t) => {
   assert.deepEqual(
     (await columnsWithMarker(pool)).filter((name) => !ifItMatches.includes(name)),
     [],
-    "Clear these columns in src/store/retention/erase.ts.",
+    "Clear these columns in src/store/retention/erase-rows.ts.",
   );
   await admin.eraseMatching("shop", { text: marker }, ann, { atMost: 10 });
   assert.deepEqual(await columnsWithMarker(pool), [], "Clear these in src/store/retention/erase-found.ts.");

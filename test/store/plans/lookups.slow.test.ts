@@ -1,0 +1,106 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import pg from "pg";
+import { createAdmin, defineConsumer, postgres, quarantine, sent } from "../../../src/index.ts";
+import { storedWithKey } from "../../../src/store/explain/stored-with-key.ts";
+import { storedSources } from "../../../src/store/queue/stored-sources.ts";
+import { unnamedEntries } from "../../../src/store/retention/kept-by.ts";
+import { shop } from "../../consumer/support.ts";
+import { ann } from "../../history/erase-support.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
+import { testPool } from "../../support/postgres.ts";
+import { fill } from "./fill.ts";
+import { reportingPlans, runIn, type PlanNode } from "./recorded-plans.ts";
+
+const named = (id: string) => ({ tenant: "north", producer: "web", id });
+
+/** The most rows that one scan of a plan has read from a table. */
+const mostRows = (plan: PlanNode): number =>
+  Math.max(
+    plan["Relation Name"]
+      ? (plan["Actual Rows"] + (plan["Rows Removed by Filter"] ?? 0)) * plan["Actual Loops"]
+      : 0,
+    ...(plan.Plans ?? []).map(mostRows),
+  );
+
+test("a start, an erasure by id and the lists of a key read no large table", async (t) => {
+  const { url, options, closing } = await shop(t);
+  const plain = await testPool(t, { url, schema: "inbox" });
+  await fill(plain, 40_000);
+  await plain.query(`
+    delete from effect_bundle; delete from unsorted_queue;
+    update effect set requested_at = now() - interval '1 day';
+    insert into waiting (position, queue, slot, source, state, headers)
+    select position, queue, 0, case when id = 30000 then 'old' else 'orders' end, 'quarantined', '{}' from quarantine`);
+  const consumer = closing(
+    defineConsumer({
+      ...options,
+      routes: {
+        orders: {
+          history: "7d",
+          handler({ id, key }, { outbox }) {
+            if (id === "rejected") return quarantine("unclear");
+            outbox.send({
+              destination: id === "applied" ? "mail" : "later",
+              key,
+              json: {},
+              ...(id === "unsent" && { delayMs: 1e8 }),
+            });
+            return undefined;
+          },
+        },
+        later: { history: "7d", handler() {} },
+      },
+      destinations: { mail: { history: "7d", deliver: () => sent("queued") }, later: { route: "later" } },
+    }),
+  );
+  const orders = consumer.route("orders");
+  for (const id of ["applied", "passed-on", "rejected", "unsent"])
+    await orders.process({ ...named(id), key: id, json: {} });
+  for (const _ of ["relay", "worker"]) await consumer.runDue({ timeLimitMs: 120_000 });
+  await orders.accept({ ...named("waits"), key: "waits", json: {} });
+  await plain.query("vacuum analyze");
+
+  let scans: string[] = [];
+  const settings = Object.entries({ ...reportingPlans, plan_cache_mode: "auto" });
+  const pool = new pg.Pool({
+    connectionString: url,
+    options: settings.map(([name, value]) => `-c ${name}=${value}`).join(" "),
+  });
+  onTestEnd(t, () => pool.end());
+  pool.on("connect", (client) =>
+    client.on("notice", (notice) => {
+      const run = runIn(notice, "inbox");
+      // A BRIN index leads to 128 pages, which hold 13,000 effects.
+      if (run !== undefined && mostRows(run.plan) >= 15_000)
+        scans.push(`${run.where}: ${run.text.slice(0, 100)}`);
+    }),
+  );
+  const store = postgres(pool);
+  const admin = createAdmin({ store });
+  assert.deepEqual(await storedSources(store, "filler"), ["old", "orders"]);
+  assert.deepEqual(await unnamedEntries(store, "filler"), []);
+  const erased = [];
+  for (const id of ["applied", "passed-on", "rejected", "waits"]) {
+    assert.deepEqual(await admin.keptBy(named(id)), ["shop"]);
+    if (id === "waits") assert.equal((await admin.listWaiting({ key: id })).length, 1);
+    const { bodies, effects, history = 0 } = await admin.erase("shop", named(id), ann, { discard: true });
+    erased.push([bodies, effects, history]);
+    assert.deepEqual(await admin.keptBy(named(id)), []);
+  }
+  assert.deepEqual(erased, [
+    [0, 1, 2],
+    [0, 0, 2],
+    [1, 0, 0],
+    [1, 0, 0],
+  ]);
+  await assert.rejects(admin.erase("shop", named("unsent"), ann), /not sent yet/);
+  assert.equal(await admin.countWaiting({ key: "unsent" }), 1);
+  assert.equal(await admin.countWaiting({ destination: "busy", tenant: "north" }), 0);
+  assert.deepEqual(scans, []);
+
+  await plain.query("delete from quarantine where queue = 'filler'");
+  scans = [];
+  assert.equal((await storedWithKey(store, { key: "unsent", limit: 9 })).length, 1);
+  assert.deepEqual(scans, []);
+});
