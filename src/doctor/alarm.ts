@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { codeOf, invalidOption } from "../errors.ts";
+import { codeOf } from "../errors.ts";
 import { showValue } from "../util/show-value.ts";
 import type { Log } from "../observe/log.ts";
 import {
@@ -225,11 +225,4 @@ function stuckSince(problems: KnownProblems, name: string): number | undefined {
   if (own === undefined) return undefined;
   const earlier = codes.map((code) => problems[code + name.slice(own.length)]);
   return earlier.find((one) => one?.told === false)?.since;
-}
-
-/** Checks the option `onProblem`. Throws `invalid-option`. */
-export function alarmFrom(store: Store, onProblem: OnProblem | undefined, log: Log): Alarm | undefined {
-  if (onProblem === undefined) return undefined;
-  if (typeof onProblem === "function") return new Alarm({ store, onProblem, log });
-  throw invalidOption(`onProblem must be a function; got ${showValue(onProblem)}.`);
 }

@@ -1,4 +1,4 @@
-import { alarmFrom } from "../doctor/alarm.ts";
+import { Alarm } from "../doctor/alarm.ts";
 import { fingerprintMode } from "../message/fingerprint.ts";
 import { createGate } from "../queue/gate.ts";
 import { RecentOutcomes } from "../queue/recent-outcomes.ts";
@@ -93,7 +93,7 @@ function upkeepOf(
     pace: limits.cleanup,
     lookEveryMs: limits.progressEveryMs,
     log,
-    alarm: alarmFrom(store, onProblem, log),
+    alarm: onProblem && new Alarm({ store, onProblem, log }),
   });
   return { pause: new Pause(store, consumer, log), tally, ids, upkeep };
 }

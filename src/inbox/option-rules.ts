@@ -59,5 +59,5 @@ export const engineRules: OptionRules<Omit<InboxOptions, "store" | "consumer" | 
   retention: anything,
   idTime: anything,
   logger: anything,
-  onProblem: anything,
+  onProblem: aFunction,
 };

@@ -1,4 +1,4 @@
-import { alarmFrom } from "../doctor/alarm.ts";
+import { Alarm } from "../doctor/alarm.ts";
 import { ignore, InboxError } from "../errors.ts";
 import { errorToLog } from "../message/error-text.ts";
 import { createLog } from "../observe/log.ts";
@@ -116,7 +116,7 @@ export class RelayOnce {
   async #serve(sending: Sending, store: Store): Promise<void> {
     const { limits, options, loggerOf } = this.#parts;
     const { call, stopping, destinations, unopened, asked } = sending;
-    const { producer } = options;
+    const { producer, onProblem } = options;
     const queues = Object.keys(destinations).map((name) => ownQueue(name, producer));
     const logger = loggerOf?.(store.schema) ?? options.logger;
     const log = createLog(logger, store.sealer.seals);
@@ -126,7 +126,7 @@ export class RelayOnce {
         everyMs: call.everyMs,
         producer,
       });
-    call.served({ store, log, alarm: alarmFrom(store, options.onProblem, log) });
+    call.served({ store, log, alarm: onProblem && new Alarm({ store, onProblem, log }) });
     await finishDecisions(store, stopping);
     let turns = await nextTurns(store, producer, destinations);
     let backlogs = await readBacklogs(store, queues);

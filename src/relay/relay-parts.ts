@@ -1,4 +1,4 @@
-import { alarmFrom, type Alarm } from "../doctor/alarm.ts";
+import { Alarm } from "../doctor/alarm.ts";
 import { producerList, runRelayAdvice } from "../doctor/stuck-checks.ts";
 import { familyOf } from "../message/descent.ts";
 import { createLog } from "../observe/log.ts";
@@ -41,10 +41,10 @@ export function relayParts(
   const { workerLeaseMs: leaseMs = 10_000, stopTimeoutMs = 10_000, maxCrashes = 3 } = options;
   const names = Object.keys(options.destinations);
   const log = createLog(options.logger, store.sealer.seals);
-  const { producer, failureRoutes } = options;
+  const { producer, failureRoutes, onProblem } = options;
   const queues = names.map((name) => ownQueue(name, producer));
   const watch = new StoreWatch(store, log, names.map(destinationQueue));
-  const alarm = alarmFrom(store, options.onProblem, log);
+  const alarm = onProblem && new Alarm({ store, onProblem, log });
   const pace = new PollPace(store, limits);
   // Shorter than the leases of slots: when the slots of a dead relay are free, the others know that it is dead.
   const lifeMs = Math.max(50, Math.floor(leaseMs / 3));
