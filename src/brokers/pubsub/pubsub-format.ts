@@ -9,7 +9,7 @@ import {
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
 import { partRules, withParts, type PartOptions } from "../../message/formats/parts.ts";
 import { producerReader, type RequiredProducer } from "../../message/formats/producer.ts";
-import { mapReceived } from "../../message/formats/undecoded.ts";
+import { mapFormat, mapReceived } from "../../message/formats/undecoded.ts";
 import { propertyText } from "../../message/property.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
 import { inGroup } from "../in-group.ts";
@@ -43,19 +43,9 @@ export function pubsubDelivery(
 
 /** Returns the chosen format. An ordering key replaces the key that it finds. Throws `invalid-option`. */
 export function pubsubFormat(identity: FormatChoice): Format {
-  const format = toFormat(identity);
   const keyed = (items: readonly ReadItem[], { key }: RawDelivery): readonly ReadItem[] =>
     typeof key === "string" ? mapReceived(items, (one) => inGroup(one, storableKey(key)!)) : items;
-  return {
-    ...format,
-    name: format.name,
-    read: (delivery, maxMessages) => keyed(format.read(delivery, maxMessages), delivery),
-    readAsync: async (delivery, maxMessages) =>
-      keyed(
-        await (format.readAsync?.(delivery, maxMessages) ?? format.read(delivery, maxMessages)),
-        delivery,
-      ),
-  };
+  return mapFormat(toFormat(identity), keyed);
 }
 
 const why: Why = {

@@ -5,7 +5,7 @@ import {
   forCaptures,
   overLimit,
 } from "../../message/formats/captured.ts";
-import type { Format, RawDelivery, ReadItem } from "../../message/formats/format.ts";
+import { type Format, type RawDelivery, type ReadItem, readAsync } from "../../message/formats/format.ts";
 import { formatByName } from "../../message/formats/formats.ts";
 import { guessFormat } from "../../message/formats/guess.ts";
 import { foreignFormat, isSpread, openFile } from "../../brokers/files/input.ts";
@@ -183,8 +183,7 @@ export function captured(format: Format): Format {
     read: (file, most) => deliveriesOf(file).flatMap((delivery) => format.read(delivery, most)),
     async readAsync(file, most) {
       const items: ReadItem[] = [];
-      for (const delivery of deliveriesOf(file))
-        items.push(...(await (format.readAsync?.(delivery, most) ?? format.read(delivery, most))));
+      for (const delivery of deliveriesOf(file)) items.push(...(await readAsync(format, delivery, most)));
       return items;
     },
   };

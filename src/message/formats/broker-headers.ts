@@ -3,7 +3,7 @@ import { isRejected } from "../message.ts";
 import type { Format, RawDelivery, ReadItem } from "./format.ts";
 import { headerTexts } from "./header-value.ts";
 import { noted } from "./notes.ts";
-import { mapReceived } from "./undecoded.ts";
+import { mapFormat, mapReceived } from "./undecoded.ts";
 
 /** Each message of a batch gets a copy of the headers. This limits all copies together. */
 const maxCopiedCharacters = 16 * 1024 * 1024;
@@ -31,13 +31,5 @@ export function withBrokerHeaders(delivery: RawDelivery, items: readonly ReadIte
 }
 
 /** Applies `withBrokerHeaders` to all that a format reads. */
-export function keepingBrokerHeaders(format: Format): Format {
-  const readAsync = format.readAsync?.bind(format);
-  return {
-    ...format,
-    read: (delivery, most) => withBrokerHeaders(delivery, format.read(delivery, most)),
-    ...(readAsync && {
-      readAsync: async (delivery, most) => withBrokerHeaders(delivery, await readAsync(delivery, most)),
-    }),
-  };
-}
+export const keepingBrokerHeaders = (format: Format): Format =>
+  mapFormat(format, (items, delivery) => withBrokerHeaders(delivery, items));

@@ -5,7 +5,7 @@ import { readJson } from "../json-document.ts";
 import { jsonSequence } from "../json-parts.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";
 import { property, propertyText } from "../property.ts";
-import { fault, refused, type Format, type RawDelivery } from "./format.ts";
+import { fault, refused, type Format, type RawDelivery, readAsync } from "./format.ts";
 import { formatNames, type FormatName } from "./formats.ts";
 import { kcatDelivery, lambdaDeliveries } from "./tool-captures.ts";
 import { publishedTo } from "../origin.ts";
@@ -92,9 +92,7 @@ export const forCaptures = (format: Format): Format => ({
   read: (delivery, most) =>
     isOverLimit(delivery) ? refused(delivery, delivery.overLimit) : format.read(delivery, most),
   readAsync: async (delivery, most) =>
-    isOverLimit(delivery)
-      ? refused(delivery, delivery.overLimit)
-      : (format.readAsync?.(delivery, most) ?? format.read(delivery, most)),
+    isOverLimit(delivery) ? refused(delivery, delivery.overLimit) : readAsync(format, delivery, most),
 });
 
 /** A bare document is never a message of these formats, so whatever has headers and a body is a capture. */

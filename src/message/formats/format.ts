@@ -93,6 +93,13 @@ export interface Format {
   readAsync?(delivery: RawDelivery, maxMessages?: number): Promise<readonly ReadItem[]>;
 }
 
+/** Reads a delivery with `readAsync` if the format has it. */
+export const readAsync = async (
+  format: Format,
+  delivery: RawDelivery,
+  most?: number,
+): Promise<readonly ReadItem[]> => format.readAsync?.(delivery, most) ?? format.read(delivery, most);
+
 /** For deliveries in which a format found nothing. */
 const noWhy: Why = {
   identity: "none was found",

@@ -1,5 +1,5 @@
 import type { Fault } from "../check-message.ts";
-import { printable, showValue } from "../../util/show-value.ts";
+import { printable, showList, showValue } from "../../util/show-value.ts";
 import { eachHeader, headerValue, type IdRule } from "./header-value.ts";
 
 const maxNames = 20;
@@ -24,8 +24,7 @@ function listed(names: readonly string[]): string {
     .map((name) =>
       printable(name.length > maxNameCharacters ? `${name.slice(0, maxNameCharacters)}...` : name),
     );
-  const more = names.length > maxNames ? ` and ${names.length - maxNames} more` : "";
-  return ` The message has: ${shown.join(", ")}${more}.`;
+  return ` The message has: ${showList(shown, maxNames, names.length)}.`;
 }
 
 /** Returns a fault for a CloudEvent without an id or source. */

@@ -10,7 +10,7 @@ import { fault, isFault, type Format, type RawDelivery, type ReadItem, type Why 
 import { noId } from "./no-id.ts";
 import { fieldPlace, headerPlace, topicPlace, type Content, type Place } from "./place.ts";
 import { noTimeWarning, withTime } from "./timed.ts";
-import { mapReceived } from "./undecoded.ts";
+import { mapFormat, mapReceived } from "./undecoded.ts";
 import { carryingFingerprint } from "./notes.ts";
 import { invalidOption } from "../../errors.ts";
 import { anObjectWith, anyOf, anything, type OptionRules } from "../../util/options/option-rules.ts";
@@ -111,14 +111,9 @@ export function withParts(
   };
   const place = (items: readonly ReadItem[], delivery: RawDelivery): readonly ReadItem[] =>
     mapReceived(explained(items, places), (one) => readParts(one, contentOf(one, delivery), places));
-  const readAsync = format.readAsync?.bind(format);
   return {
-    ...format,
+    ...mapFormat(format, place),
     settings: format.settings ?? ((tenant ?? time) && JSON.stringify([tenant?.name, time?.name])),
-    read: (delivery, most) => place(format.read(delivery, most), delivery),
-    ...(readAsync && {
-      readAsync: async (delivery, most) => place(await readAsync(delivery, most), delivery),
-    }),
     ...(tenant && { findsTenant: true }),
     ...(key && { findsKey: true }),
     ...(type && {

@@ -1,4 +1,4 @@
-import { collectItems, type Format, type RawDelivery, type ReadItem } from "./format.ts";
+import { collectItems, type Format, type RawDelivery, type ReadItem, readAsync } from "./format.ts";
 import { messagesOf } from "./messages-of.ts";
 import { afterDecoding, isUndecoded } from "./undecoded.ts";
 import { addNotes, withOrigin } from "../create-message.ts";
@@ -52,11 +52,7 @@ export function createItemReader(format: Format, maxMessages = maxMessagesPerDel
   };
   return {
     read: (delivery, line) => messagesIn(delivery, format.read(delivery, maxMessages), line),
-    readAsync: async (delivery) =>
-      messagesIn(
-        delivery,
-        await (format.readAsync?.(delivery, maxMessages) ?? format.read(delivery, maxMessages)),
-      ),
+    readAsync: async (delivery) => messagesIn(delivery, await readAsync(format, delivery, maxMessages)),
     ignored: () => Object.fromEntries(counts),
   };
 }

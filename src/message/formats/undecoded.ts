@@ -25,6 +25,19 @@ export const undecoded = (delivery: RawDelivery, decode: Undecoded["decode"]): r
 export const mapReceived = (items: readonly ReadItem[], change: (one: Received) => Received): ReadItem[] =>
   items.map((item) => (item.kind === "message" ? { ...item, received: change(item.received) } : item));
 
+/** Returns a format whose items pass through `change`, whichever way they are read. */
+export const mapFormat = (
+  format: Format,
+  change: (items: readonly ReadItem[], delivery: RawDelivery) => readonly ReadItem[],
+): Format => ({
+  ...format,
+  name: format.name,
+  read: (delivery, most) => change(format.read(delivery, most), delivery),
+  ...(format.readAsync && {
+    readAsync: async (delivery, most) => change(await format.readAsync!(delivery, most), delivery),
+  }),
+});
+
 /** Returns a stand-in whose items pass through `next` once they are decoded. */
 export const afterDecoding = (
   standIn: Undecoded,
