@@ -90,7 +90,7 @@ export interface Opened {
   readonly description: string;
 }
 
-/** Connects, runs `use`, disconnects, and resolves with what `use` did. */
+/** Connects, runs `use`, disconnects, and resolves with what `use` did. A long run shows its progress, so a service must call `io.status("")`. */
 export async function withStore<Result>(
   io: Io,
   options: Omit<StoreOptions, "json"> &
@@ -104,6 +104,7 @@ export async function withStore<Result>(
   const opening = { local, maxConnections: maxConnections + forMetrics, answerMs };
   const { pool, description, parts, close } = await openPool(io, opening, options.changes);
   try {
+    io.status("Working");
     const { payloadKeys, ...hidden } = config;
     const common = {
       payloadKeys,
@@ -135,6 +136,7 @@ export async function withStore<Result>(
       description,
     });
   } finally {
+    io.status("");
     await close();
   }
 }

@@ -5,6 +5,7 @@ import { printable } from "../util/show-value.ts";
 import type { Logger } from "../observe/log.ts";
 import { exitCodes, type ExitCode } from "./exit-codes.ts";
 import type { DeclaredModule } from "./loader/load-consumer.ts";
+import { progressOn } from "./output/progress.ts";
 import type { Redact } from "./output/redact.ts";
 
 /**
@@ -21,7 +22,10 @@ export interface Io {
   say(line: string): void;
   /** Whether stderr is a terminal, on which a line can be overwritten. */
   readonly terminal: boolean;
-  /** Replaces the status line on a terminal. `""` clears it. Does nothing elsewhere. */
+  /**
+   * Sets what the command is doing, until `""` ends it. Stderr shows that with the seconds so far: on a terminal in one line after a quiet
+   * second, and in a log after every ten quiet seconds.
+   */
   status(line: string): void;
   /**
    * Fills the terminal of stdout with a page, in place of the last one. `undefined` gives the terminal back as it was. Missing if
@@ -60,31 +64,32 @@ export interface Streams {
 
 export function processIo(redact: Redact, { env, stdin, stdout, stderr }: Streams = process): Io {
   const terminal = stderr.isTTY === true;
-  let shown = false;
   let code: ExitCode = exitCodes.fine;
-  const status = (line: string): void => {
-    if (!terminal || (line === "" && !shown)) return;
-    stderr.write(`\r\x1b[2K${printable(line).slice(0, Math.max(20, (stderr.columns || 80) - 1))}`);
-    shown = line !== "";
+  let isAsking = false;
+  // A reader that is behind may be a pager, which needs the terminal.
+  const { status, hide } = progressOn(stderr, () => isAsking || stdout.writableNeedDrain);
+  const out = (chunk: string | Uint8Array): boolean => {
+    if (stdout.isTTY) hide();
+    return stdout.write(chunk);
   };
   return {
     env,
-    print: (line) => void stdout.write(`${safeLines(line)}\n`),
-    printBytes: (bytes) =>
-      void stdout.write(stdout.isTTY ? `${safeLines(Buffer.from(bytes).toString())}\n` : bytes),
+    print: (line) => void out(`${safeLines(line)}\n`),
+    printBytes: (bytes) => void out(stdout.isTTY ? `${safeLines(Buffer.from(bytes).toString())}\n` : bytes),
     say: (line) => {
-      status("");
+      hide();
       stderr.write(`${safeLines(redact(line))}\n`);
     },
     terminal,
     status,
     page: stdout.isTTY ? pageOn(stdout) : undefined,
     write: async (text) => {
-      if (!stdout.write(safeLines(text))) await once(stdout, "drain");
+      if (!out(safeLines(text))) await once(stdout, "drain");
     },
     async ask(question) {
       if (!terminal || stdin.isTTY !== true) return undefined;
-      status("");
+      hide();
+      isAsking = true;
       const lines = createInterface({ input: stdin, output: stderr });
       // Ctrl-C and Ctrl-D count as an empty answer.
       lines.on("SIGINT", () => lines.close());
@@ -96,6 +101,8 @@ export function processIo(redact: Redact, { env, stdin, stdout, stderr }: Stream
       try {
         return await Promise.race([answer, closed]);
       } finally {
+        isAsking = false;
+        hide();
         lines.close();
       }
     },

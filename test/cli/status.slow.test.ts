@@ -102,7 +102,7 @@ test("status --watch says that its numbers are old while the server hangs", asyn
     if (text?.includes("This is old: PostgreSQL does not answer.")) answer("second");
     if (text?.endsWith("second")) process.emit("SIGINT");
   };
-  const io = { page, print: () => undefined } as unknown as Io;
+  const io = { page, print: () => undefined, status: () => undefined } as unknown as Io;
   await showLive(io, () => answers.shift()!);
   assert.match(pages[1]!, /This is old.*\n\nfirst$/);
   assert.match(pages[2]!, /^Every two seconds, until Ctrl-C\.\n\nsecond$/);

@@ -50,7 +50,6 @@ export async function cancelByFilter(
   }
   const onProgress = (done: number): void => io.status(`${done} of ${count}`);
   const result = await carryOutCancel(reader, plan, { ...(await deciderOf(io, options)), onProgress });
-  io.status("");
   if (json) io.print(JSON.stringify(result));
   else for (const id of result.mayHaveBeenSent) io.print(`may-have-been-sent ${cell(id, 1_024)}`);
   for (const line of answerLines(result)) io.say(line);

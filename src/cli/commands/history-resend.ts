@@ -96,7 +96,7 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
   }
   const plans = new Map<Store, ResendPlan>();
   for (const store of await storesWithHistory(io, opened, filter)) {
-    io.status(named(store, "Counting…"));
+    io.status(named(store, "Counting"));
     plans.set(store, await planResend(store, filter, { renewForMs: options.renew }));
   }
   const previews = [...plans.values()].map(({ preview }) => preview);
@@ -129,7 +129,6 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
     queued += result.queued;
     const hasExpiredSince = options.renew !== undefined && result.unsent!.expired > 0;
     if (result.queued < result.matched || hasExpiredSince) io.end(exitCodes.foundSomething);
-    io.status("");
     print(store, result);
     for (const line of leftOutLines(result, howToRenew))
       if (!said.has(named(store, line))) io.say(named(store, line));

@@ -62,10 +62,9 @@ export const rekeyCommand = (io: Io): Command =>
           (a, b) => Number(b === homeName) - Number(a === homeName),
         );
         const [results, failedSchemas] = [[] as RekeyResult[], [] as string[]];
-        const show = progressOn(io);
         for (const schema of schemas) {
           const onProgress = (done: number, total: number): void =>
-            show(`${schema}: ${Math.floor((100 * done) / total)}% of ${rowsText(total)}`);
+            io.status(`${schema}: ${Math.floor((100 * done) / total)}% of ${rowsText(total)}`);
           try {
             results.push(await rekey({ ...store, schema }, { ...request, onProgress }));
           } catch (error) {
@@ -79,7 +78,6 @@ export const rekeyCommand = (io: Io): Command =>
         const otherSchemas = (await findSchemas(store.driver)).filter((one) => !schemas.includes(one));
         const currentKey = resealer.keyId;
         const report = { currentKey, isComplete, ...sum, schemas, failedSchemas, otherSchemas };
-        io.status("");
         if (options.json) io.print(JSON.stringify(report));
         else if (sum.uses.length > 0)
           io.print(tableOfRows(sum.uses, ({ key, table, rows, state }) => ({ key, table, rows, state })));
@@ -89,17 +87,6 @@ export const rekeyCommand = (io: Io): Command =>
           io.end(exitCodes.foundSomething);
       }),
     );
-
-/** A log gets a line every ten seconds. */
-function progressOn(io: Io): (line: string) => void {
-  let saidAt = -Infinity;
-  return (line) => {
-    if (io.terminal) return io.status(line);
-    if (performance.now() - saidAt < 10_000) return;
-    saidAt = performance.now();
-    io.say(line);
-  };
-}
 
 const sumResults = (all: readonly RekeyResult[]): RekeyResult => ({
   rekeyed: all.reduce((sum, one) => sum + one.rekeyed, 0),

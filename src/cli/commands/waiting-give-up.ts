@@ -36,7 +36,6 @@ export async function giveUpWaiting(io: Io, { store, config }: Opened, options: 
   } else {
     const onProgress = (done: number): void => io.status(`${done} of ${count}`);
     result = await carryOutGiveUp(reader, plan, { ...(await deciderOf(io, options)), onProgress });
-    io.status("");
   }
   if (json) io.print(JSON.stringify(result));
   for (const line of givenUpLines(result)) io.say(line);

@@ -15,6 +15,7 @@ export async function showLive(io: Io, read: () => Promise<string>): Promise<voi
   const { page } = io;
   if (page === undefined) throw new UsageError("--watch needs a terminal.");
   let text = await read();
+  io.status("");
   using signal = stopSignal(io);
   signal.addEventListener("abort", () => page(undefined));
   const show = (fault: string): void => page(`Every two seconds, until Ctrl-C.${fault}\n\n${text}`);

@@ -9,6 +9,7 @@ export async function runService(
   consumer: Consumer,
   { drainMs, host }: Pick<StartOptions, "drainMs" | "host">,
 ): Promise<void> {
+  io.status("");
   const { port, finished } = await consumer.start({ drainMs, host });
   if (host !== undefined && port === undefined)
     io.say("warning: --host is ignored, because no route has a webhook and PORT is not set.");

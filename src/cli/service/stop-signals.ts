@@ -1,7 +1,7 @@
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 
-/** Returns a signal that the first SIGINT or SIGTERM aborts. A second one ends the process at once. Disposing of it clears the status line. */
+/** Returns a signal that the first SIGINT or SIGTERM aborts. A second one ends the process at once. */
 export function stopSignal(io: Io, notice?: string): AbortSignal & Disposable {
   const stop = new AbortController();
   const listener = (): void => {
@@ -12,7 +12,6 @@ export function stopSignal(io: Io, notice?: string): AbortSignal & Disposable {
   for (const name of ["SIGINT", "SIGTERM"]) process.on(name, listener);
   return Object.assign(stop.signal, {
     [Symbol.dispose]() {
-      io.status("");
       for (const name of ["SIGINT", "SIGTERM"]) process.off(name, listener);
     },
   });
@@ -24,7 +23,7 @@ interface Running<Result> {
   stop(): Promise<unknown>;
 }
 
-/** Waits for a run. Shows its progress on a terminal, and stops it in good order when a signal comes. */
+/** Waits for a run. Shows its progress, and stops it in good order when a signal comes. */
 export async function watchRun<Result>(
   io: Io,
   run: Running<Result>,
@@ -32,6 +31,6 @@ export async function watchRun<Result>(
 ): Promise<{ readonly result: Result; readonly stopped: boolean }> {
   using signal = stopSignal(io, "finishing what is being handled");
   signal.addEventListener("abort", () => void run.stop().catch(() => undefined));
-  const timer = io.terminal ? setInterval(() => io.status(progress()), 200) : undefined;
+  const timer = setInterval(() => io.status(progress()), 200);
   return { result: await run.finished.finally(() => clearInterval(timer)), stopped: signal.aborted };
 }

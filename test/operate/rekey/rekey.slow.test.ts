@@ -8,7 +8,7 @@ import { rekey, type RekeyResult } from "../../../src/operate/rekey.ts";
 import { leftCount } from "../../../src/store/quarantine/decision.ts";
 import { createResealer, type Resealer } from "../../../src/store/sealer.ts";
 import { runHere } from "../../cli/in-process.ts";
-import { finished, saidBy, spawnInbox } from "../../cli/run-inbox.ts";
+import { finished, spawnInbox } from "../../cli/run-inbox.ts";
 import { shop } from "../../consumer/support.ts";
 import { importReleased } from "../../releases/build-release.ts";
 import { lastRelease, releasesFrom } from "../../releases/releases.ts";
@@ -236,7 +236,7 @@ test("a second run finishes a killed one, and a locked row keeps its key in use"
   await holder.query("begin; select from inbox.waiting where message_id = 'm5' for update");
   const child = spawnInbox(command, { env: { DATABASE_URL: url } });
   const ended = finished(child);
-  await saidBy(child, /inbox: (\d+)% of 3,030 rows/);
+  await until(async () => ((await given.admin.decisions())[0]?.done ?? 0) > 0);
   child.kill("SIGKILL");
   assert.equal((await ended).code, null);
   const killed = (await given.admin.decisions())[0]!;
