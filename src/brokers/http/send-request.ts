@@ -1,6 +1,6 @@
 import dns from "node:dns";
-import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
-import { Agent as HttpsAgent, request as httpsRequest, type RequestOptions } from "node:https";
+import type { IncomingMessage } from "node:http";
+import type { RequestOptions } from "node:https";
 import { isIP } from "node:net";
 import { inTurn } from "./in-turn.ts";
 import { isPrivateAddress, PrivateAddressError, publicLookup } from "./private-address.ts";
@@ -56,6 +56,7 @@ export interface HttpClientOptions {
 const keptBytes = 16_384;
 
 export function httpClient({ connections, hasManyHosts, tls }: HttpClientOptions): HttpClient {
+  const [http, https] = [process.getBuiltinModule("node:http"), process.getBuiltinModule("node:https")];
   const settings = { keepAlive: true, maxSockets: connections, scheduling: "fifo" as const };
   const any = hasManyHosts
     ? { ...settings, lookup: inTurn("any", (...all) => dns.lookup(...all)) }
@@ -63,10 +64,10 @@ export function httpClient({ connections, hasManyHosts, tls }: HttpClientOptions
   const lookup = hasManyHosts ? inTurn("public", publicLookup) : publicLookup;
   // Requests to public addresses only must not use a connection whose address was not checked.
   const agents = {
-    any: { "http:": new HttpAgent(any), "https:": new HttpsAgent({ ...any, ...tls }) },
+    any: { "http:": new http.Agent(any), "https:": new https.Agent({ ...any, ...tls }) },
     public: {
-      "http:": new HttpAgent({ ...settings, lookup }),
-      "https:": new HttpsAgent({ ...settings, ...tls, lookup }),
+      "http:": new http.Agent({ ...settings, lookup }),
+      "https:": new https.Agent({ ...settings, ...tls, lookup }),
     },
   };
 
@@ -87,7 +88,7 @@ export function httpClient({ connections, hasManyHosts, tls }: HttpClientOptions
           if (error instanceof PrivateAddressError) reject(error);
           else reject(new RequestError(error.message || error.name, reached, { cause: error }));
         };
-        const start = protocol === "https:" ? httpsRequest : httpRequest;
+        const start = protocol === "https:" ? https.request : http.request;
         const agent = agents[publicOnly ? "public" : "any"][protocol];
         const request = start(url, { method, headers, agent, signal });
         request.on("socket", (socket) => {

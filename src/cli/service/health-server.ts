@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
-import { createServer, type RequestListener } from "node:http";
+import type { RequestListener } from "node:http";
 import { InvalidArgumentError } from "commander";
 import { hasCode } from "../../errors.ts";
 import { keepAliveMs } from "../../util/keep-alive.ts";
@@ -40,7 +40,7 @@ export const serveHealth = (
 
 /** Answers requests with `listener`. Throws a usage error if the port is taken. */
 export async function serve({ host, port }: HttpAddress, listener: RequestListener): Promise<HttpServer> {
-  const server = createServer(listener);
+  const server = process.getBuiltinModule("node:http").createServer(listener);
   server.keepAliveTimeout = keepAliveMs;
   await once(server.listen(port, host), "listening").catch((error: unknown) => {
     if (!hasCode(error, "EADDRINUSE")) throw error;

@@ -77,9 +77,8 @@ export class Entrance {
 
   /** Rejects if the port is taken. */
   async listen(port: number, host: string | undefined): Promise<void> {
-    // Loaded now, because newer versions of Node.js load all of `fetch` with it, and a function without a server needs neither.
-    const { createServer } = await import("node:http");
-    const server = createServer((request, response) => {
+    // An import of node:http would load all of `fetch`.
+    const server = process.getBuiltinModule("node:http").createServer((request, response) => {
       // A connection that is kept alive would hold up the end.
       response.once("finish", () => this.#isClosed && server.closeIdleConnections());
       // Otherwise, a load balancer might reuse the connection just as the port closes.
