@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { builtinModules } from "node:module";
-import { join, posix, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import test from "node:test";
 import { build } from "esbuild";
+import { loadedWith } from "../scripts/build/deferred.ts";
 import { buildModules } from "../scripts/build/modules.ts";
 import { forNode } from "../scripts/bundle.ts";
 import { entryPoints, packageExports } from "../scripts/entry-points.ts";
@@ -15,18 +16,17 @@ test("package.json exports what scripts/entry-points.ts names", () => {
   assert.deepEqual(manifest.exports, packageExports);
 });
 
-test("a service that consumes loads no command line and no local PostgreSQL", async (t) => {
+test("a service that consumes loads no command line and no local PostgreSQL", async () => {
   for (const broker of ["http", "kafka", "nats", "pubsub", "rabbitmq", "sqs"]) {
-    const { sources, packages, bytes } = await loadedBy(["index", broker]);
+    const { sources, packages } = await loadedBy(["index", broker]);
     assert.ok(sources.includes("src/inbox/attempt/attempt.ts"));
     const wrong = /^src\/(?:cli|testing\/local-postgres)\b/;
     assert.deepEqual(
       sources.filter((path) => wrong.test(path)),
       [],
     );
-    // `formats.as4()` and `printMigrations()` of the first release answer at once, so their parser cannot be loaded later.
+    // The package's build defers the XML parser.
     assert.deepEqual(packages, ["saxes"], broker);
-    t.diagnostic(`With ${broker}, Node reads and compiles ${bytes} bytes at the start.`);
   }
 });
 
@@ -58,7 +58,8 @@ test("in the package's build, a service loads no command line and no local Postg
 });
 
 // Under tsx, `import()` in a required module loads the package a second time, with other classes and other state.
-test("no module of the package is loaded with import()", async () => {
+// The command is always an ES module.
+test("only the command loads modules of the package with import()", async () => {
   const { metafile } = await build({
     ...forNode,
     absWorkingDir: root,
@@ -76,7 +77,9 @@ test("no module of the package is loaded with import()", async () => {
     "Other packages may be loaded later.",
   );
   assert.deepEqual(
-    later.filter(({ path }) => /^(?:src\/|\.|transactional-inbox)/.test(path)),
+    later.filter(
+      ({ source, path }) => !source.startsWith("src/cli/") && /^(?:src\/|\.|transactional-inbox)/.test(path),
+    ),
     [],
   );
 });
@@ -107,14 +110,9 @@ let built: ReturnType<typeof buildModules> | undefined;
 
 /** The code that Node loads with a file of the package's build, by path. */
 async function loadedFromBuild(first: string): Promise<Map<string, string>> {
-  const modules = new Map((await (built ??= buildModules(root))).map(({ path, code }) => [path, code]));
-  const loaded = new Map([[first, modules.get(first)!]]);
-  for (const [path, code] of loaded)
-    for (const [, from] of code.matchAll(/^import (?:.+ from )?"(\.[^"]+)";$/gm)) {
-      const next = posix.join(posix.dirname(path), from!);
-      loaded.set(next, modules.get(next)!);
-    }
-  return loaded;
+  const modules = await (built ??= buildModules(root));
+  const paths = loadedWith(first, modules);
+  return new Map(modules.filter(({ path }) => paths.has(path)).map(({ path, code }) => [path, code]));
 }
 
 /** What Node loads for a program that imports these entry points. Packages that it imports later do not count. */

@@ -23,7 +23,7 @@ export function compact(path: string, code: string): string {
     } else if (ts.isLiteralExpression(node) || ts.isTemplateLiteralToken(node)) {
       if (!path.startsWith("cli/") && looksLikeModuleSyntax.test(text()))
         throw new Error(`A string in ${path} looks like an import or an export: ${text()}`);
-      edits.push([from, node.end, text()]);
+      edits.push([from, node.end, ts.isRegularExpressionLiteral(node) ? inAscii(text()) : text()]);
     } else if (computed.has(node)) {
       edits.push([from, from, "/* @__PURE__ */ (() => "]);
       ts.forEachChild(node, visit);
@@ -51,7 +51,13 @@ function computedTexts(source: ts.SourceFile): Set<ts.Node> {
   );
 }
 
+/** One character such as "…" makes V8 keep the whole module with two bytes for each character. esbuild escapes only those in strings. */
+const inAscii = (text: string): string =>
+  text.replace(/\\\\|\\?([\u0080-\uffff])/g, (same, other: string | undefined) =>
+    other === undefined ? same : `\\u${other.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+
 const shortened = (code: string): string =>
-  code
+  inAscii(code)
     .replace(/\n *\/\*\*(?:[^*]|\*(?!\/))*\*\/(?=\n)/g, "")
     .replace(/\n((?: {2})+)/g, (_, spaces: string) => `\n${"\t".repeat(spaces.length / 2)}`);

@@ -25,7 +25,10 @@ function load(file) {
   const run = evaluate(
     `(function (__import, __later, __meta) { "use strict"; ${code}\n})\n//# sourceURL=${name}`,
   );
-  const importNow = (from) => (from.startsWith(".") ? load(join(meta.dirname, from)) : fromPackage(from));
+  const importNow = (from) => {
+    if (!from.startsWith(".")) return fromPackage(from);
+    return (from.endsWith(".cjs") ? fromPackage : load)(join(meta.dirname, from));
+  };
   const exports = Object.defineProperty(
     run(importNow, async (from) => importNow(from), meta) ?? {},
     "__esModule",

@@ -4,9 +4,10 @@ import manifest from "../../package.json" with { type: "json" };
 import { forNode } from "../bundle.ts";
 import { entryPoints } from "../entry-points.ts";
 import { compact } from "./compact.ts";
-import { inLayers, layerEntries } from "./layers.ts";
+import { deferring } from "./deferred.ts";
+import { deferredSources, inLayers, layerEntries } from "./layers.ts";
 
-/** An ES module of the package. */
+/** A file of the package's code. */
 export interface BuiltModule {
   /** Its place in `dist/`. */
   readonly path: string;
@@ -47,17 +48,21 @@ export async function buildModules(root: string): Promise<BuiltModule[]> {
     logLevel: "warning",
   });
   const places = placesOf(metafile);
-  return outputFiles.flatMap(({ path, text }) => {
+  const modules = outputFiles.flatMap(({ path, text }) => {
     const file = relative(root, path).replaceAll(sep, "/");
     const place = places.get(file)!;
     if (place.startsWith("layer/")) return [];
-    let code = withPlainNamespaces(withoutRepeatedImports(text, file, metafile));
+    let code = withPlainNamespaces(withoutRepeatedImports(withLazyBuiltins(text), file, metafile));
     for (const { path: imported, external } of metafile.outputs[file]!.imports) {
       if (external === true) continue;
       code = code.replaceAll(specifier(file, imported), specifier(place, places.get(imported)!));
     }
     return { path: place, code: compact(place, code), exports: metafile.outputs[file]!.exports };
   });
+  const deferred = Object.entries(metafile.outputs)
+    .filter(([, { inputs }]) => Object.keys(inputs).some((source) => deferredSources.has(source)))
+    .map(([file]) => places.get(file)!);
+  return deferring(modules, new Set(deferred));
 }
 
 /**
@@ -70,7 +75,8 @@ function placesOf({ inputs, outputs }: Metafile): Map<string, string> {
     Object.entries(outputs).map(([file, output]) => {
       if (!file.startsWith("dist/shared/")) return [file, posix.relative("dist", file)];
       const name = topSources(output, inputs).slice(0, namesInModule).map(dotted).join("+");
-      return [file, `src/${name}.js`];
+      // A module without code only passes on the exports that the command asks for with `import()`.
+      return [file, `src/${name || `${dotted(output.entryPoint!)}.exports`}.js`];
     }),
   );
   if (new Set(places.values()).size < places.size) throw new Error("Two modules have the same name.");
@@ -106,6 +112,15 @@ function withoutRepeatedImports(code: string, file: string, { outputs }: Metafil
       }
       return statement;
     },
+  );
+}
+
+/** An import of one of Node's own modules reads all its exports. For these two, that loads about thirty more modules. */
+function withLazyBuiltins(code: string): string {
+  return code.replace(
+    /^import (\{[^}]*\}) from ("node:(?:fs|util)");$/gm,
+    (_, names: string, from: string) =>
+      `var ${names.replaceAll(" as ", ": ")} = process.getBuiltinModule(${from});`,
   );
 }
 

@@ -6,7 +6,7 @@ import { command, withStore, type StoreOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { again, duration, schemaOption } from "../flags/options.ts";
-import { askBrokers, type BrokerOptions } from "../input/retention-brokers.ts";
+import type { BrokerOptions } from "../input/retention-brokers.ts";
 import { printPlan } from "../output/retention-plan-output.ts";
 
 /** What only people know: the options for it, without their dashes. */
@@ -69,7 +69,7 @@ export function retentionPlanCommand(io: Io): Command {
     .option("--no-measure", "skip measuring the ledger, so that no database is needed")
     .addOption(schemaOption())
     .action(async (options: Options) => {
-      const brokers = await askBrokers(io, options);
+      const brokers = await (await import("../input/retention-brokers.ts")).askBrokers(io, options);
       const names = Object.keys(declarable) as (keyof Declared)[];
       const given = names.filter((name) => options[name] !== undefined);
       const declared: DeclaredFacts = Object.fromEntries(given.map((name) => [`${name}Ms`, options[name]]));

@@ -1,5 +1,4 @@
 import { existsSync } from "node:fs";
-import { pubsub } from "../../brokers/pubsub/source.ts";
 import { pubsubClient } from "../loader/packages.ts";
 import type { RunSourceOptions, RunSourcePlan } from "./run-source.ts";
 
@@ -15,6 +14,7 @@ export async function planPubsub(
   if ((options.maxLineBytes ?? options.maxFileBytes) !== undefined)
     say("warning: --max-line-bytes and --max-file-bytes are ignored, because no file is read.");
   const subscription = from.slice(prefix.length);
+  const { pubsub } = await import("../../pubsub.ts");
   const source = pubsub({ client: await pubsubClient(subscription), subscription, identity, tenant });
   return {
     isBroker: true,

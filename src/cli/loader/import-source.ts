@@ -2,8 +2,6 @@ import { existsSync, readFileSync } from "node:fs";
 import { createRequire, isBuiltin } from "node:module";
 import { dirname, join } from "node:path";
 import type { Jiti, JSXOptions, TransformOptions, TransformResult } from "jiti";
-import * as main from "../../index.ts";
-import * as relay from "../../relay.ts";
 import { importPackage } from "../../util/import-package.ts";
 import { asNamespace, hasDefaultKey, withDefault } from "./as-namespace.ts";
 import { findingEarlyStatement, likeTypeScript, onSourceLines } from "./babel-plugins.ts";
@@ -12,13 +10,10 @@ import { meaningsIn, tsconfigOf } from "./tsconfig.ts";
 
 type Load = (specifier: string, options?: unknown) => unknown;
 
-/** This command's copy of the package. The module gets it even if its project has another copy, or none. */
-const own: Readonly<Record<string, unknown>> = {
-  "transactional-inbox": main,
-  "transactional-inbox/relay": relay,
-};
+/** The module gets these from this command's copy of the package, even if its project has another copy, or none. */
+const own = new Set(["transactional-inbox", "transactional-inbox/relay"]);
 const isOwnEntry = (specifier: string): boolean =>
-  /^transactional-inbox\/[a-z]+$/.test(specifier) && !(specifier in own);
+  /^transactional-inbox\/[a-z]+$/.test(specifier) && !own.has(specifier);
 const isJson = (specifier: string): boolean => specifier.endsWith(".json") && !specifier.startsWith("file:");
 
 /**
@@ -47,7 +42,11 @@ export async function importSource(file: string): Promise<unknown> {
   const babel = createJiti(file, options);
   const jiti = createJiti(file, {
     ...options,
-    virtualModules: { ...own, "inbox:imports": importsOf },
+    virtualModules: {
+      "transactional-inbox": await import("../../index.ts"),
+      "transactional-inbox/relay": await import("../../relay.ts"),
+      "inbox:imports": importsOf,
+    },
     transform: (given) => transform(babel, given),
   });
   // A package may load the project's files by itself, as TypeORM does with a pattern for its entities.
@@ -122,7 +121,7 @@ function importsOf(file: string, required: Load & Jiti, imported: Load): readonl
   const isRequired = tsconfig !== undefined && /\.[cm]?tsx?$/.test(file) && !isEsModule(file);
   const meanings = meaningsIn(tsconfig);
   function find(specifier: string): string {
-    const all = specifier in own || isBuiltin(specifier) ? [] : meanings(specifier);
+    const all = own.has(specifier) || isBuiltin(specifier) ? [] : meanings(specifier);
     return (all.length > 1 && all.find((one) => required.esmResolve(one, { try: true }))) || specifier;
   }
   function now(specifier: string): unknown {
@@ -134,7 +133,7 @@ function importsOf(file: string, required: Load & Jiti, imported: Load): readonl
   }
   /** A package may have two builds. If a part of the project got the other one, each part would have its own settings and classes. */
   function build(specifier: string): string {
-    if (!isRequired || specifier in own || !/^[@\w][^:]*$/.test(specifier)) return specifier;
+    if (!isRequired || own.has(specifier) || !/^[@\w][^:]*$/.test(specifier)) return specifier;
     try {
       return createRequire(file).resolve(specifier);
     } catch {
