@@ -33,6 +33,7 @@ with gone as (
 )
 insert into inbox.ledger_stretch (first_page, consumer, oldest)
 select page, '', '-infinity' from generate_series(0, $1::float8::bigint - 1, ${pagesPerStretch}) as page
+ where page not in (select l.first_page from inbox.ledger_stretch l where l.consumer = '')
 on conflict do nothing`;
 
 /** Reads about 10,000 notes for 10,000,000 messages, once in each run. */

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import pg from "pg";
 import { createAdmin, defineConsumer, postgres, quarantine, sent } from "../../../src/index.ts";
 import { storedWithKey } from "../../../src/store/explain/stored-with-key.ts";
+import { nextDue } from "../../../src/store/queue/next-due.ts";
 import { storedSources } from "../../../src/store/queue/stored-sources.ts";
 import { unnamedEntries } from "../../../src/store/retention/kept-by.ts";
 import { shop } from "../../consumer/support.ts";
@@ -29,6 +30,7 @@ test("a start, an erasure by id and the lists of a key read no large table", asy
   await fill(plain, 40_000);
   await plain.query(`
     delete from effect_bundle; delete from unsorted_queue;
+    update parked_key set due_at = now() + interval '2 days';
     update effect set requested_at = now() - interval '1 day';
     insert into waiting (position, queue, slot, source, state, headers)
     select position, queue, 0, case when id = 30000 then 'old' else 'orders' end, 'quarantined', '{}' from quarantine`);
@@ -79,6 +81,7 @@ test("a start, an erasure by id and the lists of a key read no large table", asy
   const store = postgres(pool);
   const admin = createAdmin({ store });
   assert.deepEqual(await storedSources(store, "filler"), ["old", "orders"]);
+  assert.ok((await nextDue(store, "busy", ["busy"]))! <= 0);
   assert.deepEqual(await unnamedEntries(store, "filler"), []);
   const erased = [];
   for (const id of ["applied", "passed-on", "rejected", "waits"]) {
