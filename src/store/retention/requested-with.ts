@@ -74,25 +74,24 @@ export async function sharedTimes(
 
 /**
  * Scans, if there is such a message. A route may keep no ids, or keep them for a shorter time than its history. An effect that has the time
- * of an id in the ledger is that message's.
+ * of an id in the ledger is that message's. The attempts rule out most others: those with a derived id, or for another tenant.
  */
 const nearSql = `
-with applied as (
-  select date_trunc('minute', h.handled_at) + n * interval '1 minute' as at, json_agg(replace(h.digest::text, '-', '')) as messages,
-         json_agg(distinct h.tenant) as tenants
-    from inbox.inbox_history h, generate_series(-1, 1) n
-   where h.digest in (select unnest($1::text::uuid[])) and h.outcome = 'applied'
-     and not exists (select from inbox.ledger m where m.digest = h.digest offset 0)
-   group by 1
+with kept as (
+  select date_trunc('minute', h.handled_at) + n * interval '1 minute' as at, h.digest, h.tenant from inbox.inbox_history h, generate_series(-1, 1) n
+   where h.digest ${among("$1")} and h.outcome = 'applied' and not exists (select from inbox.ledger m where m.digest = h.digest offset 0)
 )
 select a.messages, a.tenants, f.effects
-  from applied a
-  join (select date_trunc('minute', f.at) as at, json_agg(replace(f.digest::text, '-', '')) as effects
+  from (select k.at, json_agg(${hexOf("k.digest")}) as messages, json_agg(distinct k.tenant) as tenants from kept k group by 1) a
+  join (select date_trunc('minute', f.at) as at, json_agg(${hexOf("f.digest")}) as effects
           from (select f.digest, f.requested_at as at from inbox.effect f
                  where not exists (select from inbox.ledger m where m.processed_at = f.requested_at)
                 union all select h.digest, h.handled_at from inbox.inbox_history h
                  where h.consumer >= '>' and h.consumer < '?' and not exists (select from inbox.effect f where f.digest = h.digest)) f
-         where exists (select from applied) and date_trunc('minute', f.at) in (select at from applied) group by 1) f on f.at = a.at`;
+         where exists (select from kept) and date_trunc('minute', f.at) in (select at from kept)
+           and not exists (select from inbox.attempt t where t.digest = f.digest and (t.message_id ~ '^[0-9a-f]{32}-[0-9]+$'
+                              or t.tenant <> '' and t.tenant not in (select tenant from kept) and '' not in (select tenant from kept)))
+         group by 1) f on f.at = a.at`;
 
 /** The effects that were requested around the time of those messages that only a history knows. */
 export const requestedNear = (connection: Connection, digests: readonly string[]): Promise<Requested[]> =>
