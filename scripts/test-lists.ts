@@ -49,6 +49,7 @@ export const eachPush: Readonly<Record<"guards" | "wider", readonly string[]>> =
     "system/conformance/rabbitmq-amqplib.",
   ],
   wider: [
+    "limits/",
     // The files of these folders that are not in `guards`.
     "webhooks/",
     "history/",
