@@ -418,6 +418,8 @@ const sharedState: Readonly<Record<string, string>> = {
   "relay/fit-trace: warned": "a process warns once for each destination",
   "inbox/crash/lost-connection: running": "a crash of the server ends the connections of every route",
   "message/json-meaning: openKeys": "scratch space of one synchronous call",
+  "message/run-sieve: bytes": "scratch space of one synchronous call",
+  "message/run-sieve: size": "scratch space of one synchronous call",
   "message/large-integers: recent":
     "a string does not show that it was parsed from a number, and any consumer may forward it",
   "observe/events: listeners": "subscriptions are for the whole process",

@@ -11,6 +11,9 @@ export interface EncodedRuns {
   readonly hasOpaque: boolean;
 }
 
+/** Among decoded bytes, a shorter text is noise. */
+export const stretches: RegExp = /[\t\n\r -\ufffc]{10,}/g;
+
 /** XML turns the line ends in an attribute into spaces. So a space counts too, if it follows a full line of Base64. */
 const lineEnd = String.raw`(?:=?\r?\n| (?<=[\w+/]{60} )(?<![\da-fA-F]{16} ))[ \t]*`;
 
@@ -36,7 +39,7 @@ export function runReader(shortest: number): (text: string) => EncodedRuns | und
 }
 
 /** In characters. A UUID is shorter. */
-const shortestDocument = 26;
+export const shortestDocument = 26;
 
 /** A certificate is binary, but its names are plain. Stripe sends some with each payment that needs 3-D Secure. */
 const certificate = /^(?:CERTIFICATE-+)?MII..[DTjz]CC/;
@@ -70,7 +73,7 @@ const packedStarts =
   /^(?:1f8b08|28b52ffd|504b0304|425a683.3141|fd377a58|04224d18|ff060000|82534e41|4f626a01|255044462d)/;
 
 /** Whether bytes begin as those of a format that compresses its text, or are the header of an encrypted JWT. */
-function isPacked(bytes: Buffer): boolean {
+export function isPacked(bytes: Buffer): boolean {
   if (bytes[0] === 0x7b && bytes.includes('"enc":') && bytes.includes('"alg":')) return true;
   const start = bytes.toString("hex", 0, 6);
   if (!/^78(?:01|5e|9c|da)/.test(start)) return packedStarts.test(start);

@@ -94,6 +94,9 @@ export const unescapes: readonly Unescape[] = [
   fromLists,
 ];
 
+/** None of the `unescapes` changes a text without one of these. */
+export const escapeSigns: RegExp = /\\|%[\da-fA-F]|&#?\w+;|=\?|\[[-\d,\s]{15}|"0":|BEGIN:V/;
+
 /** Quoted-printable also changes texts that are not in it, such as `?key=abc`. So undo it last. */
 export const fromQuotedPrintable: Unescape = (text) =>
   text.replace(/=\r?\n/g, "").replace(/(?:=[0-9a-fA-F]{2})+/g, fromHexRun);

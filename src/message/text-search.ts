@@ -1,7 +1,8 @@
 import { invalidOption } from "../errors.ts";
-import { runReader } from "./encoded-runs.ts";
-import { fromQuotedPrintable, unescapes, unknownCharacter } from "./escapes.ts";
+import { runReader, stretches } from "./encoded-runs.ts";
+import { escapeSigns, fromQuotedPrintable, unescapes, unknownCharacter } from "./escapes.ts";
 import { maxSearchCharacters, maxSearchedEscapes } from "./limits.ts";
+import { hasOnlyNoise } from "./run-sieve.ts";
 import { decodeUtf8 } from "./utf8.ts";
 import { wholeTest } from "./whole-text.ts";
 
@@ -30,9 +31,6 @@ const hasTooManyEscapes = (value: string): boolean =>
     .matchAll(/[\\%&=]/g)
     .drop(maxSearchedEscapes)
     .next().done;
-
-/** Among decoded bytes, a shorter text is noise. */
-const stretches = /[\t\n\r -\ufffc]{10,}/g;
 
 /** Without one of these signs, the `=de` of `to=deann@example.com` is not quoted-printable. */
 const printableSigns = /=\r?\n|=3[CDE]|=[C-E][\dA-F]=[89AB]|quoted-printable/;
@@ -106,7 +104,8 @@ export function textSearch(text: string, onPart?: () => void): (body: SearchedBo
   const forms = typed.flatMap((one) => [one, one.normalize("NFC"), one.normalize("NFD")]);
   const [pattern, doubtful] = [patternOf([...forms, asBytes("utf8")]), patternOf(forms, misread)];
   const inBytes = patternOf([text, asBytes("utf8"), asBytes("utf16le").replace(/\0$/, "")]);
-  const readRuns = runReader(Math.min(16, Math.max(4, text.length)));
+  const shortest = Math.min(16, Math.max(4, text.length));
+  const readRuns = runReader(shortest);
   const [everywhere, wholeIn] = [new RegExp(pattern, "giu"), onPart && wholeTest(text)];
   let [isUnread, workLeft] = [false, 0];
   const countIn = (value: string): number => value.match(everywhere)?.length ?? 0;
@@ -131,7 +130,7 @@ export function textSearch(text: string, onPart?: () => void): (body: SearchedBo
     // An escape beside a match may stand for a letter or a space. So the decoded value decides, unless decoding has destroyed a match.
     const decidesHere = (inner: string): boolean =>
       matches && countIn(inner) < countIn(value) && hasWhole(value);
-    for (const unescape of /[\\%&=[]|"0":/.test(value) ? unescapes : []) {
+    for (const unescape of escapeSigns.test(value) ? unescapes : []) {
       const inner = unescape(value);
       if (inner === value) continue;
       const spaced = inner.includes("%40") ? value : value.replace(plusBeforeAddress, "\v");
@@ -141,7 +140,7 @@ export function textSearch(text: string, onPart?: () => void): (body: SearchedBo
     const printable = mayBePrintable ? fromQuotedPrintable(value) : value;
     if (printable === value ? matches && hasWhole(value) : decidesHere(printable)) return true;
     if (depth > 0 && !matches) isUnread ||= doubtful.test(value);
-    if (mayHaveRuns && holdsInRuns(value, depth)) return true;
+    if (mayHaveRuns && !hasOnlyNoise(value, shortest, inBytes) && holdsInRuns(value, depth)) return true;
     // Without a soft line break, it has the same runs.
     return printable !== value && holds(printable, depth + 1, /=\r?\n/.test(value));
   }
