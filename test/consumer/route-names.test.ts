@@ -84,7 +84,7 @@ test("with very many entries, counts by route end early and say so", async (t) =
       from inbox.quarantine, generate_series(1000001, 1010001) n where id = 1`);
   const { stdout } = await inbox("status");
   assert.match(stdout, /^payments +shop +1 +0 +0 +\S+ +10000\+$/m);
-  assert.match(stdout, /^refunds +shop +1 +0 +0 +\S+ +0\+$/m);
+  assert.match(stdout, /^refunds +shop +1 +0 +0 +\S+ +1$/m);
   assert.equal((await admin.status())[0]!.quarantined, 10_004);
   assert.equal(await admin.countQuarantine({ route: "refunds" }), 1);
   assert.match((await inbox("quarantine", "list", "--groups")).stdout, /payments(, refunds)?, …/);

@@ -1,6 +1,5 @@
 import { textArray } from "../array.ts";
 import { queryByIndex, type StoreCore } from "../connection.ts";
-import { sourceColumn } from "../quarantine/quarantine-row.ts";
 import { readRouteNames } from "./route-names.ts";
 import { trafficOf, type RouteTraffic } from "./route-traffic.ts";
 
@@ -34,11 +33,11 @@ interface Count {
   readonly oldestMs?: number | undefined;
 }
 
-/** By waiting_source, which does not read the bodies, and waiting_behind. */
+/** By waiting_source and waiting_quarantined, which do not read the bodies, and waiting_behind. */
 const waitingSql = `
 select c.consumer, c.source, c.state, c.count::float8 as count,
        (extract(epoch from clock_timestamp() - (select f.stored_at from inbox.waiting f where f.position = c.first)) * 1000)::float8 as "oldestMs"
-  from (select n.consumer, n.source, s.state, s.count, t.first
+  from (select n.consumer, n.source, s.state, s.count, s.first
           from unnest($1::text::text[], $2::text::text[]) as n (consumer, source)
          cross join lateral (
            select count(*) as total, count(t.due_at) as scheduled, min(t.position) as first
@@ -46,20 +45,15 @@ select c.consumer, c.source, c.state, c.count::float8 as count,
                     where w.queue = n.consumer and w.source = n.source and w.state in ('ready', 'scheduled')
                       and not starts_with(w.queue, '>')
                     limit $3::int) t) t
-         cross join lateral (values ('ready', t.total - t.scheduled), ('scheduled', t.scheduled)) as s (state, count)
+         cross join lateral (select count(*) from (select from inbox.waiting w
+                                                    where w.queue = n.consumer and w.source = n.source and w.state like 'quarantined%' limit $3::int) q) q
+         cross join lateral (values ('ready', t.total - t.scheduled, t.first), ('scheduled', t.scheduled, t.first), ('quarantined', q.count, null)) as s (state, count, first)
         union all
         select n.consumer, t.source, 'behind', count(*), min(t.position)
           from (select distinct unnest($1::text::text[]) as consumer) n
          cross join lateral (select w.position, w.source from inbox.waiting w
                               where w.queue = n.consumer and w.state = 'behind' limit $3::int) t
          group by 1, 2) c`;
-
-/** By quarantine_list, and the primary key of waiting. */
-const newestEntriesSql = `
-select q.queue as consumer, ${sourceColumn}, 'quarantined' as state, count(*)::float8 as count
-  from (select q.queue, q.position from inbox.quarantine q
-         where q.queue = $1::text and q.status = 'open' order by q.id desc limit $2::int) q
- group by 1, 2`;
 
 interface Counting {
   /** Only the routes of this consumer. */
@@ -70,7 +64,7 @@ interface Counting {
 
 /**
  * One row for each route of each declared consumer. Counting ends at `most`, so that the answer is fast however much waits. No index has the
- * route of a message that is `behind` or `quarantined`, so for these states the limit is for all routes of a consumer together.
+ * route of a message that is `behind`, so for this state the limit is for all routes of a consumer together.
  */
 export async function routeStatus(
   store: StoreCore,
@@ -79,11 +73,12 @@ export async function routeStatus(
   const names = await readRouteNames(store);
   const chosen = names.all.filter(({ consumer }) => consumer === (only ?? consumer));
   if (chosen.length === 0) return [];
-  const consumers = chosen.map(({ consumer }) => consumer);
-  const values = [textArray(consumers), textArray(chosen.map(({ source }) => source)), most];
+  const values = [
+    textArray(chosen.map((one) => one.consumer)),
+    textArray(chosen.map((one) => one.source)),
+    most,
+  ];
   const counts = await queryByIndex<Count>(store, waitingSql, values);
-  for (const consumer of new Set(consumers))
-    counts.push(...(await queryByIndex<Count>(store, newestEntriesSql, [consumer, most])));
   return (await trafficOf(store, chosen)).map((traffic) => {
     const { consumer, route } = traffic;
     const ofConsumer = counts.filter((row) => row.consumer === consumer);
@@ -98,7 +93,9 @@ export async function routeStatus(
       oldestMs: ages.length === 0 ? undefined : Math.max(0, ...ages),
       atLeast: [
         ...(sumOf(own, "ready") + sumOf(own, "scheduled") >= most ? (["ready", "scheduled"] as const) : []),
-        ...(["behind", "quarantined"] as const).filter((state) => sumOf(ofConsumer, state) >= most),
+        ...(["behind", "quarantined"] as const).filter(
+          (state) => sumOf(state === "behind" ? ofConsumer : own, state) >= most,
+        ),
       ],
     };
   });
