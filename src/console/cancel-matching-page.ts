@@ -10,7 +10,7 @@ import { bar, facts, type Page } from "./page.ts";
 import { count, counted, short } from "./show.ts";
 import { table } from "./table.ts";
 import { link, type Visit } from "./visit.ts";
-import { filterLabels, gapNotes, waitingFilterIn } from "./waiting-filter.ts";
+import { filterLabels, gapNotes, searchFirst, waitingFilterIn } from "./waiting-filter.ts";
 
 /** Proxies often give up on a request after 30 seconds. */
 const previewMs = 10_000;
@@ -25,6 +25,9 @@ export async function cancelMatchingPage(visit: Visit, refused?: Refused): Promi
   const { given, flags } = waitingFilterIn(visit);
   const search = searchIn(visit);
   const { destination } = search;
+  const command = commandLine(visit, ["cancel"], { destination, ...flags });
+  const question = refused ? undefined : searchFirst(visit, "Cancel all that match", command);
+  if (question !== undefined) return question;
   const { preview, shown, timedOut } = await planCancel(visit, search, { withinMs: previewMs });
   const { matched, examples } = preview;
   const effects = counted(matched, "effect");
@@ -48,7 +51,7 @@ export async function cancelMatchingPage(visit: Visit, refused?: Refused): Promi
       }),
       why: refused?.why,
     });
-  const tooMany = html`<div role="status"><p>Too much waits to search it all here. Use the command, which counts first and then asks you.</p>${longCommand(commandLine(visit, ["cancel"], { destination, ...flags }))}</div>`;
+  const tooMany = html`<div role="status"><p>Too much waits to search it all here. Use the command, which counts first and then asks you.</p>${longCommand(command)}</div>`;
   const title = timedOut
     ? `At least ${effects} found`
     : matched === 0

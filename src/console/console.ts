@@ -140,8 +140,8 @@ const actions: Readonly<Record<string, (visit: Visit, form: URLSearchParams) => 
  * finishes it. To resend tens of thousands of effects, use the command, because a proxy may give
  * up on the page.
  *
- * The console asks before it counts more than 5,000 messages, or searches more than 200,000 ids. It searches the history for
- * at most five seconds, and waiting effects for two seconds at a time. The preview of a cancellation stops after ten
+ * The console asks before it counts more than 5,000 messages or effects, also for a preview, or searches more than 200,000 ids. It searches
+ * the history for at most five seconds, and waiting effects for two seconds at a time. The preview of a cancellation stops after ten
  * seconds, and then shows the command to use.
  */
 export function inboxConsole(

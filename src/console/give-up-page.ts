@@ -9,7 +9,7 @@ import { bar, facts, type Page } from "./page.ts";
 import { count, counted, short } from "./show.ts";
 import { table } from "./table.ts";
 import { link, type Query, type Visit } from "./visit.ts";
-import { filterLabels, gapNotes, waitingFilterIn } from "./waiting-filter.ts";
+import { filterLabels, gapNotes, searchFirst, waitingFilterIn } from "./waiting-filter.ts";
 
 /** Proxies often give up on a request after 30 seconds, and each message needs a transaction. */
 const [previewMs, mostInForm] = [10_000, 1_000];
@@ -24,6 +24,9 @@ function filterIn(visit: Visit): { given: Query; search: WaitingSearch; flags: Q
 /** The failed messages that match a filter, with the form that moves them to quarantine. */
 export async function giveUpPage(visit: Visit, refused?: Refused): Promise<Page> {
   const { given, search, flags } = filterIn(visit);
+  const command = commandLine(visit, ["waiting", "--give-up"], flags);
+  const question = refused ? undefined : searchFirst(visit, "Give up on failed messages", command);
+  if (question !== undefined) return question;
   const { preview, shown, timedOut } = await planGiveUp(visit, search, {
     atMost: mostInForm,
     withinMs: previewMs,
@@ -44,7 +47,7 @@ export async function giveUpPage(visit: Visit, refused?: Refused): Promise<Page>
       }),
       why: refused?.why,
     });
-  const tooMany = html`<div role="status"><p>Too much waits to do this here. Use the command, which counts first and then asks you.</p>${longCommand(commandLine(visit, ["waiting", "--give-up"], flags))}</div>`;
+  const tooMany = html`<div role="status"><p>Too much waits to do this here. Use the command, which counts first and then asks you.</p>${longCommand(command)}</div>`;
   const title = matched === 0 && !timedOut ? "No failed message was found" : `Give up on ${messages}`;
   return {
     title,

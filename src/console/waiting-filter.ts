@@ -1,9 +1,12 @@
 import type { WaitingSearch } from "../operate/search-waiting.ts";
+import { longCommand, type CommandLine } from "./command-line.ts";
 import { filterInput } from "./entries.ts";
 import { timeFields, timeOf } from "./history.ts";
 import { html, type Html } from "./html.ts";
 import { hiddenFields } from "./selection.ts";
-import { link, type Query, type Visit } from "./visit.ts";
+import type { Page } from "./page.ts";
+import { count, mostCounted } from "./show.ts";
+import { link, queueIn, waitingIn, type Query, type Visit } from "./visit.ts";
 
 const typedFields = {
   text: "Contains",
@@ -45,3 +48,15 @@ export function waitingFilterForm(visit: Visit, place: Query, given: Query): Htm
 /** Says what a search has not looked at. */
 export const gapNotes = (gaps: readonly string[]): Html | false =>
   gaps.length > 0 && html`<div role="status">${gaps.map((gap) => html`<p>${gap}</p>`)}</div>`;
+
+/** The page that stands in for a preview if more wait in its queue than a page counts, until the operator asks for the search. */
+export function searchFirst(visit: Visit, title: string, command: CommandLine): Page | undefined {
+  const { consumer, destination } = queueIn(visit.query);
+  const queue = visit.queues.find((row) => row.consumer === consumer && row.destination === destination);
+  if (visit.query.get("count") === "all" || queue === undefined) return undefined;
+  if (waitingIn(queue) + (destination === undefined ? 0 : queue.quarantined) <= mostCounted) return undefined;
+  const to = link(visit, visit.path, { ...Object.fromEntries(visit.query), count: "all" });
+  const body = html`<div class="title"><h1>${title}</h1><p>More than ${count(mostCounted)} wait for ${consumer ?? destination}. Count those that match first, which can take some seconds.</p></div>
+<p class="row"><a class="button" href="${to}">Count them</a></p>${longCommand(command)}`;
+  return { title, tab: "waiting", body };
+}

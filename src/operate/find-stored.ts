@@ -1,9 +1,11 @@
 import { mostFound, type TraceName } from "../store/explain/find-traces.ts";
 import { likelyStored, openEntriesOf } from "../store/explain/search.ts";
-import type { Unsearched, Verdict } from "../store/history/search-history.ts";
+import type { Unsearched } from "../store/history/search-history.ts";
 import { readRouteNames } from "../store/queue/route-names.ts";
-import { readStored, scanWaiting, type StoredRow } from "../store/queue/scan-waiting.ts";
-import { textJudge, type Reader } from "./search-waiting.ts";
+import { readStored, scanWaiting, type RowPlace, type ScannedRow } from "../store/queue/scan-waiting.ts";
+import { textSieve } from "../store/text-sieve.ts";
+import { visibleUnder } from "./show-history.ts";
+import { placeOf, textJudge, type Reader } from "./search-waiting.ts";
 import type { Labels } from "./effect-name.ts";
 
 /** A message or an effect that waits or has failed. Without a readable id, only its `entry` names it. */
@@ -23,30 +25,15 @@ export interface StoredFindings {
 /** Searches what waits or is in quarantine for about `withinMs`: first the newest rows, and then all others from the oldest on. */
 export async function findStored(reader: Reader, text: string, withinMs = 1_000): Promise<StoredFindings> {
   const { store } = reader;
-  const byName = (row: StoredRow): Promise<Verdict> =>
-    Promise.resolve(row.messageId === text || row.key === text ? "found" : "absent");
-  const judge = text.trim() === "" ? byName : textJudge(reader, text);
-  const routes = await readRouteNames(store);
+  const judge = text.trim() === "" ? undefined : textJudge(reader, text);
+  const sieve = judge && textSieve(text, visibleUnder(reader.redaction));
   const unsearched = { keyMissing: 0, damaged: 0, redacted: 0, notText: 0 };
-  const found: (Omit<StoredPlace, "entry"> & { readonly position: string })[] = [];
+  const found: RowPlace[] = [];
 
-  async function look(row: StoredRow): Promise<void> {
-    const verdict = await judge(row);
-    if (verdict === "absent") return;
-    if (verdict !== "found") return void unsearched[verdict]++;
-    const { position, consumer, destination, tenant, producer, messageId: id, source = "" } = row;
-    const route = routes.of({ consumer, source });
-    found.push({
-      position,
-      consumer,
-      destination,
-      tenant,
-      producer,
-      id,
-      ...(route !== undefined && { route }),
-      ...(destination !== undefined &&
-        (row.type ?? row.key) !== undefined && { type: row.type, key: row.key }),
-    });
+  async function look(row: ScannedRow): Promise<void> {
+    const verdict = (await judge?.(row)) ?? ([row.messageId, row.key].includes(text) ? "found" : "absent");
+    if (verdict === "found") found.push(placeOf(row));
+    else if (verdict !== "absent") unsearched[verdict]++;
   }
 
   async function isDoneInTime(): Promise<boolean> {
@@ -55,15 +42,13 @@ export async function findStored(reader: Reader, text: string, withinMs = 1_000)
     // However busy the database is, the plain matches are read.
     const sure = new Set(likely.slice(0, mostFound).filter(({ payloadBytes }) => payloadBytes <= 16_384));
     for await (const row of readStored(store, [...sure])) await look(row);
-    for await (const row of readStored(
-      store,
-      likely.filter((one) => !sure.has(one)),
-    )) {
+    const others = likely.filter((one) => !sure.has(one));
+    for await (const row of readStored(store, others)) {
       if (performance.now() > deadline) return false;
       await look(row);
     }
     const seen = new Set(likely.map(({ position }) => position));
-    for await (const { rows, next } of scanWaiting(store, {}, { quarantined: true })) {
+    for await (const { rows, next } of scanWaiting(store, {}, { quarantined: true, sieve })) {
       if (found.length >= mostFound) break;
       for (const row of rows) if (!seen.has(row.position)) await look(row);
       if (next !== undefined && performance.now() > deadline) return false;
@@ -73,7 +58,15 @@ export async function findStored(reader: Reader, text: string, withinMs = 1_000)
 
   const timedOut = !(await isDoneInTime());
   const newest = found.sort((a, b) => Number(BigInt(b.position) - BigInt(a.position))).slice(0, mostFound);
-  const entries = await openEntriesOf(store, newest);
-  const places = newest.map(({ position, ...place }) => ({ ...place, entry: entries.get(position) }));
+  const [entries, routes] = [await openEntriesOf(store, newest), await readRouteNames(store)];
+  const read = new Map<string, StoredPlace>();
+  for await (const row of readStored(store, newest)) {
+    const { position, consumer, destination, tenant, producer, messageId: id, source = "", type, key } = row;
+    const route = routes.of({ consumer, source });
+    const labels = destination !== undefined && (type ?? key) !== undefined && { type, key };
+    const place = { consumer, destination, tenant, producer, id, entry: entries.get(position) };
+    read.set(position, { ...place, ...(route !== undefined && { route }), ...labels });
+  }
+  const places = newest.flatMap(({ position }) => read.get(position) ?? []);
   return { places, unsearched, timedOut };
 }

@@ -5,14 +5,14 @@ import { transaction } from "../store/connection.ts";
 import type { Unsearched } from "../store/history/search-history.ts";
 import { amendDecision, insertDecision, type Decider } from "../store/quarantine/decision.ts";
 import { giveUpOn } from "../store/queue/give-up.ts";
-import { openWaiting } from "../store/queue/list-waiting.ts";
-import { scanWaiting } from "../store/queue/scan-waiting.ts";
+import type { RowPlace } from "../store/queue/scan-waiting.ts";
 import { atMostIn, limitFields, tooMany } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
 import {
   checkWaitingSearch,
-  previewed,
-  textJudge,
+  eachMatch,
+  placeOf,
+  readPreviewed,
   type PreviewedRow,
   type Reader,
   type WaitingSearch,
@@ -59,34 +59,29 @@ const runningMs = 10_000;
 export async function planGiveUp(
   reader: Reader,
   search: WaitingSearch,
-  { atMost = Infinity, withinMs = Infinity }: GiveUpOptions & { readonly withinMs?: number },
+  { atMost = Infinity, withinMs }: GiveUpOptions & { readonly withinMs?: number },
 ): Promise<GiveUpPlan> {
   checkWaitingSearch(search);
   if (search.destination !== undefined)
     throw invalidOption("You can only give up on messages. To stop effects, cancel them.");
-  const deadline = performance.now() + withinMs;
-  const judge = textJudge(reader, search.text);
-  const unsearched = { keyMissing: 0, damaged: 0, redacted: 0, notText: 0 };
-  const [first, shown] = [[] as PreviewedRow[], new Set<bigint>()];
-  let [matched, timedOut] = [0, false];
-  for await (const { rows, next } of scanWaiting(reader.store, search, { onlyFailed: true })) {
-    for (const row of rows) {
-      // Without the keys, the entry would lose the message's error.
-      if (row.keyId !== undefined && !reader.store.sealer.seals)
-        throw new InboxError(
-          "payload-key-missing",
-          "These messages are encrypted. Run the command with your consumer's --module, or pass payloadKeys.",
-        );
-      const verdict = await judge(row);
-      if (verdict !== "found" && verdict !== "absent") unsearched[verdict]++;
-      if (verdict !== "found") continue;
-      if (first.length < 10) first.push(await previewed(reader, row));
+  const [first, shown] = [[] as RowPlace[], new Set<bigint>()];
+  let [matched, encrypted] = [0, 0];
+  const { unsearched, timedOut } = await eachMatch(reader, search, {
+    onlyFailed: true,
+    withinMs,
+    onMatch(row) {
+      if (row.keyId !== undefined) encrypted++;
+      if (first.length < 10) first.push(placeOf(row));
       if (++matched <= atMost) shown.add(shownItem(row.position, row.revision));
-    }
-    timedOut = next !== undefined && performance.now() > deadline;
-    if (timedOut) break;
-  }
-  const examples = await openWaiting(reader.store, first);
+    },
+  });
+  // Without the keys, the entry would lose the message's error.
+  if (encrypted + unsearched.keyMissing > 0 && !reader.store.sealer.seals)
+    throw new InboxError(
+      "payload-key-missing",
+      "These messages are encrypted. Run the command with your consumer's --module, or pass payloadKeys.",
+    );
+  const examples = await readPreviewed(reader, first);
   const preview = { matched, examples, unsearched, quarantined: 0, changed: 0, running: 0 };
   return { search, preview, shown, timedOut };
 }

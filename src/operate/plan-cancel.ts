@@ -2,12 +2,12 @@ import { invalidOption } from "../errors.ts";
 import { showList, showValue } from "../util/show-value.ts";
 import type { FoundEffect } from "../store/effects/cancel-many.ts";
 import type { Unsearched } from "../store/history/search-history.ts";
-import { openWaiting } from "../store/queue/list-waiting.ts";
-import { scanWaiting } from "../store/queue/scan-waiting.ts";
+import type { RowPlace } from "../store/queue/scan-waiting.ts";
 import {
   checkWaitingSearch,
-  previewed,
-  textJudge,
+  eachMatch,
+  placeOf,
+  readPreviewed,
   waitingGaps,
   type PreviewedRow,
   type Reader,
@@ -55,41 +55,34 @@ const partBytes = 4_000_000;
 export async function planCancel(
   reader: Reader,
   search: CancelSearch,
-  {
-    atMost = Infinity,
-    withinMs = Infinity,
-  }: { readonly atMost?: number | undefined; readonly withinMs?: number },
+  { atMost = Infinity, withinMs }: { readonly atMost?: number | undefined; readonly withinMs?: number },
 ): Promise<CancelPlan> {
   checkWaitingSearch(search);
   if (!search.destination) throw invalidOption("Name the destination whose effects you want to cancel.");
-  const deadline = performance.now() + withinMs;
   const inexact = { count: 0, ids: [] as string[] };
   const producers = new Set<string>();
-  const judge = textJudge(reader, search.text, ({ isQuarantined, messageId }) => {
-    if (!isQuarantined && ++inexact.count <= 3) inexact.ids.push(messageId);
-  });
   const counts = { matched: 0, quarantined: 0 };
-  const unsearched = { keyMissing: 0, damaged: 0, redacted: 0, notText: 0 };
-  const [examples, parts, part] = [[] as PreviewedRow[], [] as string[], [] as FoundEffect[]];
+  const [first, parts, part] = [[] as RowPlace[], [] as string[], [] as FoundEffect[]];
   const shown = new Set<bigint>();
-  let [bytes, timedOut] = [0, false];
-  for await (const { rows, next } of scanWaiting(reader.store, search, { quarantined: true })) {
-    for (const row of rows) {
-      const verdict = await judge(row);
-      if (verdict !== "found" && verdict !== "absent") unsearched[verdict]++;
-      if (verdict === "found") counts[row.isQuarantined ? "quarantined" : "matched"]++;
-      if (verdict !== "found" || row.isQuarantined) continue;
+  let bytes = 0;
+  const { unsearched, timedOut } = await eachMatch(reader, search, {
+    quarantined: true,
+    withinMs,
+    onInexact({ isQuarantined, messageId }) {
+      if (!isQuarantined && ++inexact.count <= 3) inexact.ids.push(messageId);
+    },
+    onMatch(row) {
+      counts[row.isQuarantined ? "quarantined" : "matched"]++;
+      if (row.isQuarantined) return;
       producers.add(row.producer);
-      if (examples.length < 10) examples.push(await previewed(reader, row));
-      if (counts.matched > atMost) continue;
+      if (first.length < 10) first.push(placeOf(row));
+      if (counts.matched > atMost) return;
       bytes = (part.length === 0 ? 0 : bytes) + row.payloadBytes;
       part.push([row.position, row.digest, row.messageId, row.revision ?? null]);
       shown.add(shownItem(row.position, row.revision));
       if (part.length === partSize || bytes > partBytes) parts.push(JSON.stringify(part.splice(0)));
-    }
-    timedOut = next !== undefined && performance.now() > deadline;
-    if (timedOut) break;
-  }
+    },
+  });
   if (part.length > 0) parts.push(JSON.stringify(part));
   const warnings = [
     inexact.count > 0 &&
@@ -97,7 +90,7 @@ export async function planCancel(
     producers.size > 1 &&
       `Several producers have requested the matches: ${quoted([...producers])}. The effects of all of them will be cancelled. If you mean only one, filter by that producer.`,
   ].filter((warning) => warning !== false);
-  const preview = { ...counts, examples: await openWaiting(reader.store, examples), unsearched, warnings };
+  const preview = { ...counts, examples: await readPreviewed(reader, first), unsearched, warnings };
   return { search, preview, parts, shown, timedOut };
 }
 

@@ -7,10 +7,14 @@ import {
   openStored,
   readStored,
   scanWaiting,
+  type RowPlace,
+  type ScannedRow,
+  type ScanOptions,
   type StoredRow,
   type WaitingRange,
 } from "../store/queue/scan-waiting.ts";
 import { isRowId } from "../store/safe-text.ts";
+import { textSieve } from "../store/text-sieve.ts";
 import { aSearchTime, timeFields, waitingFields } from "./admin-fields.ts";
 import type { Redaction } from "./redact.ts";
 import { historyGaps, visibleUnder } from "./show-history.ts";
@@ -65,15 +69,14 @@ export const checkWaitingSearch = (search: WaitingSearch): void =>
   checkOptions("filter.", search, searchFields);
 
 /**
- * Returns a function that looks for a text in what the reader may see of a row. Without a text, every row is found.
+ * Returns a function that looks for a text in what the reader may see of a row.
  * `onInexact` gets each row that is found although its payload does not have the text letter for letter.
  */
 export function textJudge(
   { store, redaction }: Reader,
-  text: string | undefined,
-  onInexact?: (row: StoredRow) => void,
-): (row: StoredRow) => Promise<Verdict> {
-  if (text === undefined) return () => Promise.resolve("found");
+  text: string,
+  onInexact?: (row: ScannedRow) => void,
+): (row: ScannedRow) => Promise<Verdict> {
   const search = textSearch(text);
   const visible = visibleUnder(redaction);
   return async (row) => {
@@ -87,6 +90,35 @@ export function textJudge(
   };
 }
 
+interface MatchOptions extends Omit<ScanOptions, "sieve"> {
+  readonly withinMs?: number | undefined;
+  readonly onInexact?: (row: ScannedRow) => void;
+  /** Gets each match. If it returns true, the search ends there. */
+  readonly onMatch: (row: ScannedRow) => unknown;
+}
+
+/** Scans for the rows that match, and resolves with how far it has looked. */
+export async function eachMatch(
+  reader: Reader,
+  { text, ...filter }: WaitingSearch,
+  { withinMs = Infinity, onInexact, onMatch, ...scan }: MatchOptions,
+): Promise<Omit<WaitingPage, "rows">> {
+  const deadline = performance.now() + withinMs;
+  const judge = text === undefined ? undefined : textJudge(reader, text, onInexact);
+  const sieve = text === undefined ? undefined : textSieve(text, visibleUnder(reader.redaction));
+  const unsearched = { keyMissing: 0, damaged: 0, redacted: 0, notText: 0 };
+  for await (const { rows, next } of scanWaiting(reader.store, filter, { ...scan, sieve })) {
+    for (const row of rows) {
+      const verdict = judge ? await judge(row) : "found";
+      if (verdict !== "found" && verdict !== "absent") unsearched[verdict]++;
+      if (verdict === "found" && onMatch(row) === true)
+        return { next: row === rows.at(-1) ? next : row.position, timedOut: false, unsearched };
+    }
+    if (next !== undefined && performance.now() > deadline) return { next, timedOut: true, unsearched };
+  }
+  return { next: undefined, timedOut: false, unsearched };
+}
+
 /** A page of the waiting messages and effects that match. It only reads, and also searches bundles and encrypted payloads. */
 export async function searchWaiting(reader: Reader, options: WaitingSearchOptions): Promise<WaitingPage> {
   checkOptions("filter.", options, {
@@ -95,41 +127,38 @@ export async function searchWaiting(reader: Reader, options: WaitingSearchOption
     limit: aWholeNumber(1, 1_000),
     withinMs: aSearchTime,
   });
-  const { after, limit: most = 100, withinMs = 5_000, ...search } = options;
-  const deadline = performance.now() + withinMs;
-  const judge = textJudge(reader, search.text);
-  const found: PreviewedRow[] = [];
-  const unsearched = { keyMissing: 0, damaged: 0, redacted: 0, notText: 0 };
-  const page = async (next?: string): Promise<WaitingPage> => ({
-    rows: await openWaiting(reader.store, found),
-    next,
-    timedOut: next !== undefined && found.length < most,
-    unsearched,
-  });
-  for await (const { rows, next } of scanWaiting(reader.store, search, { after })) {
-    for (const row of rows) {
-      const verdict = await judge(row);
-      if (verdict === "found") found.push(await previewed(reader, row));
-      else if (verdict !== "absent") unsearched[verdict]++;
-      if (found.length === most) return page(row === rows.at(-1) ? next : row.position);
-    }
-    if (performance.now() > deadline) return page(next);
-  }
-  return page();
+  const { after, limit = 100, withinMs = 5_000, ...search } = options;
+  const found: RowPlace[] = [];
+  const onMatch = (row: ScannedRow): boolean => found.push(placeOf(row)) === limit;
+  const end = await eachMatch(reader, search, { after, withinMs, onMatch });
+  return { rows: await readPreviewed(reader, found), ...end };
 }
 
-/** Replaces the stored body of a row with its preview. */
-export async function previewed(reader: Reader, stored: StoredRow): Promise<PreviewedRow> {
-  const {
-    digest: _digest,
-    isQuarantined: _is,
-    revision: _revision,
-    headers: _headers,
-    payloadHex: _hex,
-    keyId: _key,
-    ...row
-  } = stored;
-  return { ...row, preview: await previewOf(reader, stored) };
+/** Keeps only what `readPreviewed` needs, so that the body can be freed. */
+export const placeOf = ({ position, payloadBytes }: RowPlace): RowPlace => ({ position, payloadBytes });
+
+/** Reads rows with their previews. It leaves out those that no longer wait. */
+export async function readPreviewed(
+  reader: Reader,
+  places: readonly RowPlace[],
+): Promise<readonly PreviewedRow[]> {
+  const rows = new Map<string, PreviewedRow>();
+  for await (const stored of readStored(reader.store, places)) {
+    const {
+      digest: _digest,
+      isQuarantined,
+      revision: _revision,
+      headers: _headers,
+      payloadHex: _hex,
+      keyId: _key,
+      ...row
+    } = stored;
+    if (!isQuarantined) rows.set(row.position, { ...row, preview: await previewOf(reader, stored) });
+  }
+  return openWaiting(
+    reader.store,
+    places.flatMap(({ position }) => rows.get(position) ?? []),
+  );
 }
 
 /** Adds previews to the rows of a list. */
@@ -137,9 +166,7 @@ export async function withPreviews(
   reader: Reader,
   rows: readonly WaitingRow[],
 ): Promise<readonly PreviewedRow[]> {
-  const previews = new Map<string, string | undefined>();
-  for await (const row of readStored(reader.store, rows))
-    previews.set(row.position, await previewOf(reader, row));
+  const previews = new Map((await readPreviewed(reader, rows)).map((row) => [row.position, row.preview]));
   return rows.map((row) => ({ ...row, preview: previews.get(row.position) }));
 }
 

@@ -73,8 +73,14 @@ export const visibleUnder =
   (reader: Redaction): NonNullable<SearchOptions["visible"]> =>
   ({ payload, headers }, item) => {
     const redaction = reader.forSearch(item);
-    const shown = redaction.namesParts ? comparable(redaction, payload) : payload;
-    return { payload: shown ?? null, headers: redaction.headers(headers), hidden: shown === undefined };
+    const { namesParts } = redaction;
+    const shown = namesParts ? comparable(redaction, payload) : payload;
+    return {
+      payload: shown ?? null,
+      headers: redaction.headers(headers),
+      hidden: shown === undefined,
+      namesParts,
+    };
   };
 
 /** A page of the history, newest first. */

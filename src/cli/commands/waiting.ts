@@ -140,7 +140,8 @@ async function list(io: Io, { admin, store, config }: Opened, options: Options):
   else printWaiting(io, rows, json);
   for (const line of [...(await pauseLines(store, rows)), ...gaps]) io.say(line);
   if (gaps.length > 0) io.end(exitCodes.foundSomething);
-  if (rows.length === limit) io.say(`There may be more: --after ${rows.at(-1)?.position}`);
+  const next = rows.length === limit ? rows.at(-1)?.position : page?.next;
+  if (next !== undefined) io.say(`There may be more: --after ${next}`);
 }
 
 /** A sentence for each pause that some of the rows wait for. */

@@ -8,6 +8,7 @@ import { query, transaction, type StoreCore } from "../connection.ts";
 import { digestIn, findByWireId } from "../explain/by-wire-id.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { readRouteNames } from "../queue/route-names.ts";
+import { sievedSql, type TextSieve } from "../text-sieve.ts";
 import { comparable } from "../safe-text.ts";
 import {
   exactTime,
@@ -55,6 +56,8 @@ export interface ScanOptions {
   readonly after?: string | undefined;
   /** Set it if you will open most bodies. They are then read together with their rows. */
   readonly bodies?: boolean | undefined;
+  /** Leaves out the rows that certainly lack a text. */
+  readonly sieve?: TextSieve | undefined;
   /** The most rows of a step. Set it if most rows match, and you work on each step for a while. */
   readonly mostRows?: number | undefined;
   /** Whether to include erased rows, or to read only those. They have no key and no type. */
@@ -68,6 +71,8 @@ export interface ScanOptions {
 /** The matching rows of a stretch of the history. There may be none. */
 export interface HistoryStep<Outcome = HistoryOutcome> {
   readonly entries: readonly HistoryEntry<Outcome>[];
+  /** How many more rows the sieve has left out. */
+  readonly passed: number;
   /** The cursor at which the stretch ends. `undefined`: nothing follows. */
   readonly next: string | undefined;
 }
@@ -85,9 +90,11 @@ const leads = {
   erased: `${ofRoute} and num_nulls(h.headers) = 1`,
 } as const;
 
-/** Both statements of a step. `offset 0` hides the rest of the filter from the scan, so that it uses the leading index. */
-function statements(lead: keyof typeof leads, isForward: boolean): { end: string; rows: string } {
-  const [direction, behind, nearest] = isForward ? ["asc", ">", "min"] : ["desc", "<", "max"];
+/** The statements of a step. `offset 0` hides the rest of the filter from the scan, so that it uses the leading index. */
+function statements(lead: keyof typeof leads, isForward: boolean): Record<"end" | "sieved" | "rows", string> {
+  const [direction, behind, nearest, farthest] = isForward
+    ? ["asc", ">", "min", "max"]
+    : ["desc", "<", "max", "min"];
   const stretch = `${leads[lead]} and h.handled_at >= $2::text::timestamptz and h.handled_at < $3::text::timestamptz`;
   const end = `
 select ${exactTime(`${nearest}(e.handled_at)`)} as time
@@ -95,9 +102,8 @@ select ${exactTime(`${nearest}(e.handled_at)`)} as time
  cross join lateral (select h.handled_at from inbox.inbox_history h
                       where ${stretch} and h.handled_at ${behind} $4::text::timestamptz
                       order by h.handled_at ${direction} offset $5::int - 1 limit 1) e`;
-  const rows = `
-select ${historyColumns("$8::boolean")}
-  from (select h.* from unnest($1::text::text[]) as r (name)
+  const chosen = `
+       (select h.* from unnest($1::text::text[]) as r (name)
          cross join lateral (select h.* from inbox.inbox_history h
                               where ${stretch} and h.handled_at ${behind}= $4::text::timestamptz
                                 and $6::text::timestamptz ${behind}= h.handled_at offset 0) h
@@ -110,10 +116,15 @@ select ${historyColumns("$8::boolean")}
            and ${hasValue("h.message_id", "$14", "h.consumer")}
            and ${hasValue("h.message_type", "$15", "h.consumer")}
            and ${hasValue("h.message_key", "$16", "h.consumer")}
+           and ($17::text is null or h.digest = any (array(select unnest($17::text::uuid[]))))
          order by h.handled_at ${direction}, h.digest ${direction}
-         limit $5::int) h
- order by h.handled_at ${direction}, h.digest ${direction}`;
-  return { end, rows };
+         limit $5::int)`;
+  const rows = `select ${historyColumns("$8::boolean")} from ${chosen} h order by h.handled_at ${direction}, h.digest ${direction}`;
+  const sieved = `
+select ${sievedSql("w.digest::text", "w.consumer")} as sieved, count(*)::int as count,
+       ${exactTime(`${farthest}(w.handled_at)`)} || '_' || replace((array_agg(w.digest order by w.handled_at ${direction}, w.digest ${direction}))[count(*)]::text, '-', '') as last
+  from ${chosen} w where $8::boolean`;
+  return { end, sieved, rows };
 }
 
 const routesSql =
@@ -153,7 +164,9 @@ export function cursorParts(cursor: string): readonly [time: string, digest: str
   );
 }
 
-/** A step is small at first, so that a page costs little. */
+type Sieved = { readonly sieved?: string; readonly count: number; readonly last?: string };
+
+/** A step is small at first, so that a page costs little. Only the larger steps are sieved. */
 const stepRows = { first: 128, withBodies: 1_024, most: 8_192 };
 
 /** Reads all rows that match, step by step, in the order of their times. It holds no connection between two steps. */
@@ -166,6 +179,7 @@ export async function* scanHistory<Outcome extends string = HistoryOutcome>(
     bodies = false,
     erased = false,
     mostRows,
+    sieve,
     withEffects = false,
     decoding = "possible",
   }: ScanOptions = {},
@@ -215,15 +229,30 @@ export async function* scanHistory<Outcome extends string = HistoryOutcome>(
 
   for (let size = stepRows.first; ; size = Math.min(size * 4, most)) {
     const from = [led, ...period, time, size];
-    const { end, rows } = await transaction(store, async (connection) => {
+    const { end, rows, count, last } = await transaction(store, async (connection) => {
       void connection.rows("set local enable_seqscan = off");
       void connection.rows("set local enable_bitmapscan = off");
       const end = (await connection.rows<{ time: string | undefined }>(sql.end, from))[0]?.time;
-      const values = [...from, end ?? finish, digest, bodies, erased !== false, textArray(routes), ...rest];
-      return { end, rows: await connection.rows<ReadRow<Outcome>>(sql.rows, values) };
+      const read = <Row>(text: string, to = end ?? finish, among?: string): Promise<Row[]> =>
+        connection.rows(text, [
+          ...from,
+          to,
+          digest,
+          bodies,
+          erased !== false,
+          textArray(routes),
+          ...rest,
+          among,
+        ]);
+      const [all] = sieve && size > stepRows.first ? await read<Sieved>(sql.sieved) : [];
+      const among = all && textArray(sieve!(all.sieved));
+      const rows =
+        among === "{}" ? [] : await read<ReadRow<Outcome>>(sql.rows, all?.last?.split("_")[0], among);
+      return { end, rows, count: rows.length, last: rows.at(-1)?.cursor, ...all };
     });
-    const next = rows.length === size ? rows.at(-1)!.cursor : end && `${end}_${lastDigest.repeat(32)}`;
-    yield { entries: rows.map((row) => historyEntry(store, names, row)), next };
+    const next = count === size ? last : end && `${end}_${lastDigest.repeat(32)}`;
+    const entries = rows.map((row) => historyEntry(store, names, row));
+    yield { entries, passed: count - rows.length, next };
     if (next === undefined) return;
     [time, digest] = cursorParts(next);
   }

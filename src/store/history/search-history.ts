@@ -1,7 +1,7 @@
-import { textSearch, type SearchedBody } from "../../message/text-search.ts";
-import type { Owned } from "../../message/hidden.ts";
+import { textSearch } from "../../message/text-search.ts";
 import type { StoreCore } from "../connection.ts";
 import type { Body } from "../sealer.ts";
+import { textSieve, type Visible } from "../text-sieve.ts";
 import { cursorParts, scanHistory, type HistoryFilter, type ScanOptions } from "./find-history.ts";
 import type { HistoryEntry, HistoryRow, Unreadable } from "./history-row.ts";
 import type { HistoryOutcome } from "./keep.ts";
@@ -38,11 +38,9 @@ export interface SearchOptions extends Pick<ScanOptions, "order" | "after" | "wi
   readonly limit?: number | undefined;
   /** How long to look, in milliseconds. Default: it reads to the end. */
   readonly withinMs?: number | undefined;
-  /** What the reader may see of a body. Only that is searched. `hidden`: the payload is left out as a whole. Default: all of it. */
-  readonly visible?: ((body: Body, item: Owned) => Visible) | undefined;
+  /** What the reader may see of a body. Only that is searched. Default: all of it. */
+  readonly visible?: Visible | undefined;
 }
-
-type Visible = SearchedBody & { readonly hidden?: boolean };
 
 /** Whether a body has a text, or why that is unknown. */
 export type Verdict = "found" | "absent" | keyof Unsearched;
@@ -51,7 +49,7 @@ export type Verdict = "found" | "absent" | keyof Unsearched;
 export function judgeBody(
   body: Body | Unreadable,
   search: ReturnType<typeof textSearch>,
-  visible: (body: Body) => Visible,
+  visible: (body: Body) => ReturnType<Visible>,
 ): Verdict {
   if (body === "gone") return "absent";
   if (typeof body === "string") return body === "damaged" ? body : "keyMissing";
@@ -85,10 +83,10 @@ export async function searchHistory<Outcome extends string = HistoryOutcome>(
     return judgeBody(await entry.open(), search, (body) => visible(body, entry.row));
   }
 
-  for await (const { entries, next } of scanHistory<Outcome>(store, filter, {
-    ...scan,
-    bodies: search !== undefined,
-  })) {
+  const sieve = text === undefined ? undefined : textSieve(text, visible);
+  const steps = scanHistory<Outcome>(store, filter, { ...scan, bodies: search !== undefined, sieve });
+  for await (const { entries, next, passed } of steps) {
+    searched += passed;
     for (const entry of entries) {
       const { row } = entry;
       const verdict = await judge(entry);

@@ -1,7 +1,8 @@
 import { numberArray, textArray } from "../array.ts";
-import { query, queryByIndex, type StoreCore, type StoreFacts } from "../connection.ts";
+import { onlyValue, query, queryByIndex, type StoreCore, type StoreFacts } from "../connection.ts";
 import { unreadableBy, type Unreadable } from "../history/history-row.ts";
 import { storedBody, type Body, type BodyRow } from "../sealer.ts";
+import { sievedSql, type TextSieve } from "../text-sieve.ts";
 import {
   bundledSql,
   filterValues,
@@ -11,7 +12,7 @@ import {
   type WaitingFilter,
   type WaitingRow,
 } from "./list-waiting.ts";
-import { queueOf } from "./queue-name.ts";
+import { queueColumns, queueOf } from "./queue-name.ts";
 
 /** A `WaitingFilter` with a range of time. */
 export interface WaitingRange extends WaitingFilter {
@@ -30,103 +31,138 @@ export interface StoredRow extends WaitingRow, BodyRow {
   readonly revision: string | undefined;
 }
 
+/** Where a row is, and how large. */
+export type RowPlace = Pick<WaitingRow, "position" | "payloadBytes">;
+
+/** What a scan reads of each row. It has a body only if the scan has a sieve. `readStored` reads the rest, for the few rows that are shown. */
+export type ScannedRow = Omit<StoredRow, keyof WaitingRow> &
+  Pick<WaitingRow, keyof RowPlace | "consumer" | "destination" | "tenant" | "producer" | "messageId" | "key">;
+
+const stateColumns = `replace(w.digest::text, '-', '') as digest, w.state = 'quarantined' as "isQuarantined", w.payload_key_id as "keyId",
+       encode(w.fingerprint, 'hex') || concat(w.message_type, ' ', w.message_time, ' ', w.message_key) as revision`;
+const bodyColumns = `w.headers, encode(w.payload, 'hex') as "payloadHex"`;
+const scannedColumns = `w.position::text as "position", ${queueColumns("w.queue")}, w.tenant, w.producer, w.message_id as "messageId",
+       w.message_key as key, coalesce(octet_length(w.payload), 0) as "payloadBytes", ${stateColumns}`;
+
 /** The columns of a `StoredRow`, from `waiting w`. */
-export const storedColumns = `${waitingColumns}, replace(w.digest::text, '-', '') as digest, w.state = 'quarantined' as "isQuarantined",
-       encode(w.fingerprint, 'hex') || concat(w.message_type, ' ', w.message_time, ' ', w.message_key) as revision,
-       w.headers, encode(w.payload, 'hex') as "payloadHex", w.payload_key_id as "keyId"`;
+export const storedColumns = `${waitingColumns}, ${stateColumns}, ${bodyColumns}`;
 
-const stepRows = 1_000;
-/** Each row counts as this much more than its payload, so that one sum limits both the rows and the bytes of a step. */
-const rowBytes = 4_000;
-const stepBytes = stepRows * rowBytes;
+const matches = `${matchesFields}
+   and ($12::text is null or w.stored_at >= $12::text::timestamptz)
+   and ($13::text is null or w.stored_at < $13::text::timestamptz)
+   and (not $14::boolean or ${hasFailed})`;
 
-/** Where the step after the position `$1` ends. By both primary keys, in their order. A bundle has at most 1,024 positions. */
-const stepSql = `
-select (max(s.position) filter (where s.total - s.bytes < ${stepBytes}))::text as "end", max(s.total) < ${stepBytes} as "isLast"
-  from (select n.position, n.bytes, sum(n.bytes) over (order by n.position rows unbounded preceding) as total
-          from ((select w.position, ${rowBytes} + coalesce(octet_length(w.payload), 0) as bytes
-                   from inbox.waiting w where w.position > $1::text::bigint order by w.position limit ${stepRows})
-                union all
-                select b.* from unnest($2::text::text[]) as q (queue)
-                 cross join lateral (select b.position + b.size - 1, ${rowBytes} * b.size + octet_length(b.payloads)
-                                       from inbox.effect_bundle b
-                                      where b.queue = q.queue and b.position > $1::text::bigint - 1024 and b.position + b.size - 1 > $1::text::bigint
-                                      order by b.position limit ${stepRows}) b) n) s`;
+const firstPlaces = (condition: string): string => `
+        (select w.position, coalesce(octet_length(w.payload), 0) as bytes from inbox.waiting w
+          where w.position > $11::text::bigint and ${condition} and ${matches} order by w.position limit $16::int)`;
 
 /**
- * By both primary keys. An effect keeps its position when it leaves its bundle, and one snapshot shows it in exactly one of the two
- * places. An effect that was cancelled or replaced stays in its bundle, but has a row in `effect`.
+ * The next `$16` places after the position `$11`. If most rows match, by primary key, and otherwise by the indexes of the queue's states.
+ * It lists all effects of a bundle, which has at most 1,024 positions.
  */
-const rowsSql = `
-select ${storedColumns}
-  from (select w.position, w.state, w.queue, w.source, w.tenant, w.producer, w.message_id, w.message_key, w.message_type, w.stored_at,
+const placesSql = `
+select concat('[', string_agg('["' || p.position || '",' || p.bytes || ']', ',' order by p.position), ']')
+  from (${firstPlaces(`(w.state = 'ready' or w.state = 'scheduled' or w.state = 'behind') and ($1::text is null or starts_with(w.queue, '>') = starts_with($1::text, '>'))`)}
+        union all
+        ${firstPlaces(`$15::boolean and w.state like 'quarantined%'`)}
+        union all
+        select b.* from unnest($10::text::text[]) as q (queue)
+         cross join lateral (select e.position, octet_length(b.payloads) / b.size
+                               from inbox.effect_bundle b cross join generate_series(b.position, b.position + b.size - 1) as e (position)
+                              where b.queue = q.queue and b.position > $11::text::bigint - 1024 and e.position > $11::text::bigint
+                              order by b.position, e.position limit $16::int) b
+        order by 1 limit $16::int) p`;
+
+/**
+ * The rows `w` at some positions, also in the bundles of some queues, by both primary keys. An effect keeps its position when it leaves its
+ * bundle, and one snapshot shows it in exactly one of the two places. An effect that was cancelled or replaced stays in its bundle, but has
+ * a row in `effect`.
+ */
+const rowsAt = (queues: string, positions: string, isRange = false): string => `
+       (select w.position, w.state, w.queue, w.source, w.tenant, w.producer, w.message_id, w.message_key, w.message_type, w.stored_at,
                w.digest, w.headers, w.payload, w.attempts, w.deferrals, w.due_at, w.held_until, w.expires_at, w.last_code, w.last_error, w.payload_key_id,
                w.last_failed_at, w.fingerprint, w.message_time, w.put_off_until
           from inbox.waiting w
+         where w.position ${isRange ? `between (select min(p) from unnest(${positions}::text::bigint[]) p) and (select max(p) from unnest(${positions}::text::bigint[]) p)` : `= any (array(select unnest(${positions}::text::bigint[])))`}
         union all
         select b.position + e.n - 1, 'ready', b.queue, '', e.tenant, e.producer, e.id, e.key, e.type, b.requested_at,
                inbox.digest_of(b.queue, e.tenant, e.producer, e.id), e.headers, decode(e.payload, 'base64'), 0, 0, null, null, null, null, null, null, null, null, null, null
-          from inbox.effect_bundle b
+          from (select distinct q.queue, (select max(b.position) from inbox.effect_bundle b where b.queue = q.queue and b.position <= p.position) as position
+                  from unnest(${queues}::text::text[]) as q (queue) cross join unnest(${positions}::text::bigint[]) as p (position)) n
+         cross join lateral (select b.* from inbox.effect_bundle b where b.queue = n.queue and b.position = n.position offset 0) b
          cross join unnest(b.tenants::text[], b.producers::text[], b.ids::text[], b.keys::text[], b.types::text[], b.headers::text[], b.payloads::text[])
                with ordinality as e (tenant, producer, id, key, type, headers, payload, n)
-         where b.queue = any ($12::text::text[]) and b.position > $10::text::bigint - 1024 and b.position <= $11::text::bigint
-           and b.position + b.size - 1 > $10::text::bigint
-           and not exists (select from inbox.effect f where f.digest = inbox.digest_of(b.queue, e.tenant, e.producer, e.id) offset 0)) w
- where w.position > $10::text::bigint and w.position <= $11::text::bigint and ${matchesFields}
-   and (w.state || '' in ('ready', 'scheduled', 'behind') or $13::boolean and w.state = 'quarantined')
-   and ($14::text is null or w.stored_at >= $14::text::timestamptz)
-   and ($15::text is null or w.stored_at < $15::text::timestamptz)
-   and (not $16::boolean or ${hasFailed})
- order by w.position`;
+         where ${queues}::text <> '{}' and (b.position + e.n - 1 in (select unnest(${positions}::text::bigint[]))) is true
+           and not exists (select from inbox.effect f where f.digest = inbox.digest_of(b.queue, e.tenant, e.producer, e.id) offset 0)) w`;
 
-/** One step of a scan. `next`: the position up to which it has looked, or `undefined` at the end. */
-export interface WaitingStep {
-  readonly rows: readonly StoredRow[];
-  readonly next: string | undefined;
+/** A row may have changed since its place was listed. If many match, it costs less to read the range of the positions than to look up each. */
+const scannedRows = (isRange: boolean): string => `${rowsAt("$10", "$11", isRange)}
+ where (w.state || '' in ('ready', 'scheduled', 'behind') or $15::boolean and w.state = 'quarantined') and ${matches}`;
+
+const storedSql = `select ${storedColumns} from ${rowsAt("$1", "$2")}`;
+
+/** Cuts places into steps of about 1,000 rows or 4 MB, and yields their positions. */
+function* stepsOf(places: readonly RowPlace[]): Generator<readonly string[]> {
+  let [positions, bytes] = [[] as string[], 0];
+  for (const place of places) {
+    positions.push(place.position);
+    bytes += 4_000 + place.payloadBytes;
+    if (bytes < 4_000_000 && place !== places.at(-1)) continue;
+    yield positions;
+    [positions, bytes] = [[], 0];
+  }
 }
 
-/** Reads all that matches, oldest first, also in bundles. It changes nothing. A step looks at about 1,000 rows or 4 MB, matching or not. */
+const bundledQueues = async (store: StoreCore, queue?: string): Promise<string> =>
+  textArray((await query<{ readonly queue: string }>(store, bundledSql, [queue])).map((one) => one.queue));
+
+/** More than the console previews without asking, so that such a preview reads no rows of other queues. */
+const fewPlaces = 8_000;
+
+/** Which rows a scan reads, and what of them. */
+export interface ScanOptions {
+  readonly after?: string | undefined;
+  readonly quarantined?: boolean;
+  readonly onlyFailed?: boolean;
+  /** Leaves out the rows that certainly lack a text. */
+  readonly sieve?: TextSieve | undefined;
+}
+
+/** Reads all that matches, oldest first, also in bundles. It changes nothing. `next`: the position up to which it has looked, or `undefined` at the end. */
 export async function* scanWaiting(
   store: StoreCore,
   filter: WaitingRange,
-  {
-    after = "-1",
-    quarantined = false,
-    onlyFailed = false,
-  }: { readonly after?: string | undefined; readonly quarantined?: boolean; readonly onlyFailed?: boolean },
-): AsyncGenerator<WaitingStep> {
-  const values = await filterValues(store, filter);
-  const [queue] = values;
-  const bundled =
-    queue === undefined ? await query<{ readonly queue: string }>(store, bundledSql, [queue]) : [{ queue }];
-  const queues = textArray(bundled.map((one) => one.queue));
-  const rest = [queues, quarantined, filter.since?.toISOString(), filter.until?.toISOString(), onlyFailed];
-  for (let from = after; ;) {
-    const [step] = await queryByIndex<{ readonly end?: string; readonly isLast: boolean }>(store, stepSql, [
-      from,
-      queues,
-    ]);
-    if (step?.end === undefined) return;
-    const rows = await query<StoredRow>(store, rowsSql, [...values, from, step.end, ...rest]);
-    yield { rows, next: step.isLast ? undefined : step.end };
-    if (step.isLast) return;
-    from = step.end;
+  { after = "-1", quarantined = false, onlyFailed = false, sieve }: ScanOptions,
+): AsyncGenerator<{ readonly rows: readonly ScannedRow[]; readonly next: string | undefined }> {
+  const fields = await filterValues(store, filter);
+  const values = [...fields, await bundledQueues(store, fields[0])];
+  const rest = [filter.since?.toISOString(), filter.until?.toISOString(), onlyFailed, quarantined];
+  const read = <Row>(sql: string, positions: readonly string[]): Promise<Row[]> =>
+    queryByIndex(store, sql, [...values, numberArray(positions), ...rest]);
+  const columns = sieve ? `${scannedColumns}, ${bodyColumns}` : scannedColumns;
+  // The lists grow, because with old statistics each may cost a scan of the queue.
+  for (let [from, size] = [after, fewPlaces]; ; size = Math.min(4 * size, 16 * fewPlaces)) {
+    const listed = await onlyValue<string>(query(store, placesSql, [...values, from, ...rest, size]));
+    const pairs = JSON.parse(listed) as readonly [string, number][];
+    const places = pairs.map(([position, payloadBytes]) => ({ position, payloadBytes }));
+    const last = places.length < size ? places.at(-1)?.position : undefined;
+    const isRange = size > fewPlaces || last === undefined;
+    for (const positions of stepsOf(places)) {
+      const sieved = `select ${sievedSql("w.position::text", "w.queue")} from ${scannedRows(isRange)}`;
+      const kept = sieve?.(await onlyValue(read(sieved, positions))) ?? positions;
+      const sql = `select ${columns} from ${scannedRows(isRange && kept.length >= positions.length)} order by w.position`;
+      from = positions.at(-1)!;
+      yield { rows: kept.length === 0 ? [] : await read(sql, kept), next: from === last ? undefined : from };
+    }
+    if (places.length < size) return;
   }
 }
 
-/** By primary key. */
-const storedSql = `select ${storedColumns} from inbox.waiting w where w.position = any ($1::text::bigint[])`;
-
-/** Reads the bodies of rows that a list has found, about 4 MB at a time. It leaves out the rows that are gone. */
-export async function* readStored(store: StoreCore, rows: readonly WaitingRow[]): AsyncGenerator<StoredRow> {
-  let [positions, bytes] = [[] as string[], 0];
-  for (const row of rows) {
-    positions.push(row.position);
-    bytes += row.payloadBytes;
-    if (bytes < stepBytes && row !== rows.at(-1)) continue;
-    yield* await query<StoredRow>(store, storedSql, [numberArray(positions)]);
-    [positions, bytes] = [[], 0];
-  }
+/** Reads the whole rows that a list or a scan has found, about 4 MB at a time. It leaves out the rows that are gone. */
+export async function* readStored(store: StoreCore, places: readonly RowPlace[]): AsyncGenerator<StoredRow> {
+  const queues = places.length > 0 && (await bundledQueues(store));
+  for (const step of stepsOf(places))
+    yield* await queryByIndex<StoredRow>(store, storedSql, [queues, numberArray(step)]);
 }
 
 /** Decrypts the body of a row, or says why it cannot. */

@@ -10,6 +10,7 @@ import { effectHistorySources, scanHistory } from "../history/find-history.ts";
 import { unreadableBy, type HistoryEntry, type Unreadable } from "../history/history-row.ts";
 import { comparable } from "../safe-text.ts";
 import { storedBody, type Body, type BodyRow } from "../sealer.ts";
+import { textSieve, type TextSieve } from "../text-sieve.ts";
 import { among, hexOf } from "../digest-sql.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { decodeJsonValue } from "../../message/formats/json-value.ts";
@@ -158,6 +159,7 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
   const onPart = () =>
     searched && found.containing.set(searched.digest ?? searched.entry ?? searched.id ?? "", searched);
   const search = text === undefined ? undefined : textSearch(text, onPart);
+  const sieve = text === undefined ? undefined : textSieve(text);
   const lookIn = (body: SearchedBody, match: Match | undefined) => ((searched = match), search!(body));
 
   const copiesOf = (identity: Identity): readonly string[] =>
@@ -252,7 +254,7 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
     for await (const { entries } of scanHistory(
       store,
       { consumer: queue, key, tenant },
-      { bodies: !!search, decoding: "all" },
+      { bodies: !!search, sieve, decoding: "all" },
     ))
       for (const entry of entries) {
         const { digest, messageId: id, outcome } = entry.row;
@@ -269,7 +271,7 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
         else found.messages.set(digest + mode, { queue, digest: undefined, ignored: digest + mode, id });
       }
   if (place.reachesHistory && place.isWhole)
-    for await (const entry of effectsInHistories(place, { text, key, tenant })) {
+    for await (const entry of effectsInHistories(place, { key, tenant }, sieve)) {
       const { digest, destination, messageId: id } = entry.row;
       const match = { queue: destinationQueue(destination!), digest, id };
       if (await matches({ id, key: entry.row.key }, () => entry.open(), match))
@@ -287,7 +289,8 @@ const otherConsumersSql = `select k.consumer from inbox.retention k where k.cons
 /** Yields the effects in the histories of destinations. It leaves out those of other consumers, as `rowsSql` does. */
 async function* effectsInHistories(
   { store, names }: Place,
-  { text, ...filter }: EraseSearch,
+  filter: Omit<EraseSearch, "text">,
+  sieve: TextSieve | undefined,
 ): AsyncGenerator<HistoryEntry> {
   const rows = await query<{ readonly consumer: string }>(store, otherConsumersSql, [textArray(names)]);
   const others = new Set(rows.map(({ consumer }) => consumer));
@@ -295,7 +298,7 @@ async function* effectsInHistories(
     for await (const { entries } of scanHistory(
       store,
       { ...filter, destination: queue.slice(1) },
-      { bodies: text !== undefined },
+      { bodies: !!sieve, sieve },
     ))
       yield* entries.filter(({ row }) => names.includes(row.consumer) || !others.has(row.producer));
 }

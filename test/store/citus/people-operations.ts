@@ -87,7 +87,8 @@ export const peopleOperations: Operations = {
   "search what waits": async ({ admin, store }) => {
     const { rows } = await admin.searchWaiting({ since: new Date(0) });
     const again = await withPreviews({ store, redaction: createRedaction({}) }, rows);
-    return [rows.length > 0, again.length === rows.length];
+    const byText = await admin.searchWaiting({ text: rows[0]!.messageId });
+    return [rows.length > 0, again.length === rows.length, byText.rows.length > 0];
   },
   "run what waits now": async ({ admin }) => admin.retryNow({ destination: "mail" }),
   "list quarantine": async ({ admin, store }) => [
