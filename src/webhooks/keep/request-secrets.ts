@@ -50,7 +50,8 @@ export function findSecrets(
   names: SecretNames,
 ): RequestSecrets | undefined {
   const found = all.filter(
-    ([name, value]) => names.has(name) || splitUrl(value, names).parameters.length > 0,
+    ([name, value]) =>
+      names.has(name) || (value.includes("?") && splitUrl(value, names).parameters.length > 0),
   );
   const ofUrl = splitUrl(request.url, names);
   if (found.length === 0 && ofUrl.parameters.length === 0) return undefined;
@@ -58,7 +59,7 @@ export function findSecrets(
   const secrets: RequestSecrets = { ...ofUrl, headers, wereRead: false };
   const dropped = found.map(([name]) => name);
   onReading(
-    webRequestOf(request),
+    request,
     { dropped, secretHeaders: dropped, secretParameters: ofUrl.parameters },
     () => (secrets.wereRead = true),
   );
@@ -70,7 +71,7 @@ export type Reading = "header" | "all headers" | "query parameter";
 
 /** Calls `onRead` before anyone reads a `dropped` header, a list of all headers with a secret one, or a URL with a secret parameter. */
 export function onReading(
-  request: Request,
+  request: AnyRequest,
   {
     dropped,
     secretHeaders: [header],
@@ -90,7 +91,7 @@ export function onReading(
     Object.defineProperty(headers, method, { value, configurable: true });
   }
   if (parameter === undefined) return;
-  Object.defineProperty(request, "url", {
+  Object.defineProperty(webRequestOf(request), "url", {
     get: () => (onRead(parameter, "query parameter"), url),
     configurable: true,
   });

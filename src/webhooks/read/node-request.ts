@@ -46,11 +46,8 @@ function withBody(incoming: IncomingMessage & Additions, url: URL, headers: Head
 }
 
 /** Makes a request whose body cannot be read any more. */
-export function withUsedBody(
-  url: URL | string,
-  { method, headers }: Pick<Request, "method" | "headers">,
-): Request {
-  const used = new Request(url, { method, headers, body: new Uint8Array(1) });
+export function withUsedBody(url: URL | string, head: Pick<RequestInit, "method" | "headers">): Request {
+  const used = new Request(url, { ...head, body: new Uint8Array(1) });
   void used.body!.getReader().read();
   return used;
 }
