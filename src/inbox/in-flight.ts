@@ -32,7 +32,8 @@ interface Entered {
  * and with this outcome the only body would be deleted.
  */
 export class InFlight implements Copies {
-  readonly #leaders = new Map<string, Entered>();
+  /** `item` is cleared when it leaves, for the reason that `Roster` gives. */
+  readonly #leaders = new Map<string, { item: Item | undefined; readonly way: object }>();
   readonly #followers = new Map<string, Entered[]>();
   /** By way in, and then by `Item.order`. */
   readonly #lines = new WeakMap<object, Map<string | undefined, Set<Entered>>>();
@@ -68,7 +69,9 @@ export class InFlight implements Copies {
   /** Answers the copies that followed this item, or begins work on them. */
   leave(context: LaneContext, leader: Item, processed: Processed): void {
     const digest = this.#enteredAs?.get(leader) ?? leader.digest;
-    if (this.#leaders.get(digest)?.item !== leader) return;
+    const leading = this.#leaders.get(digest);
+    if (leading?.item !== leader) return;
+    leading.item = undefined;
     this.#leaders.delete(digest);
     const followers = this.#followers.get(digest);
     if (followers === undefined) return;
@@ -105,12 +108,13 @@ export class InFlight implements Copies {
       const followers = this.#followers.get(item.digest);
       if (followers === undefined) this.#followers.set(item.digest, [entered]);
       else followers.push(entered);
-      if (item.order !== undefined && leader.way === way && !isSame(item, leader.item)) this.#lineUp(entered);
+      if (item.order !== undefined && leader.way === way && !isSame(item, leader.item!))
+        this.#lineUp(entered);
     } else if (this.#lineOf(entered) !== undefined) this.#lineUp(entered);
     else {
       entered.state = "gone";
       // If its caller has given up, it begins only to be dropped. No copy may wait for that.
-      if (item.limit?.isOver !== true) this.#leaders.set(item.digest, entered);
+      if (item.limit?.isOver !== true) this.#leaders.set(item.digest, { item, way });
       entered.begin(item);
     }
   }

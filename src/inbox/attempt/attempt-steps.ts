@@ -159,7 +159,8 @@ async function runNew({ context, way, keys, end }: Attempt, { tx, claimed }: Cla
   const resting = mayBeStored(open[0]!) ? busyLoop.rest() : undefined;
   if (resting !== undefined) await resting;
   const interrupt = new Interrupt(context, tx, open, end);
-  if (keys !== undefined) keys.turn.interrupt = (error) => interrupt.end(error);
+  // V8 makes a function literal that is assigned to a property in its old generation. It would keep the whole message there.
+  if (keys !== undefined) keys.turn.interrupt = interrupt.end.bind(interrupt);
   try {
     const aside = behind.size > 0 || (later !== undefined && later.size > 0);
     const fresh = aside ? open.filter((item) => !behind.has(item) && later?.has(item) !== true) : open;

@@ -284,7 +284,7 @@ export class KeyTurn {
     // Calls may start each other without end, so those that have ended are forgotten.
     if (this.#callers.length > 0) this.#callers = this.chain;
     this.#batch = this.#suspects = none;
-    this.#lender = this.#borrowers = undefined;
+    this.interrupt = this.#lender = this.#borrowers = undefined;
     this.#uncover?.();
     this.#passOn();
     this.#onEnd?.forEach((listener) => listener());

@@ -20,6 +20,6 @@ export class TransactionEnd {
   settle(outcome: "committed" | "rolled-back"): void {
     if (this.#outcome !== undefined) return;
     this.#outcome = outcome;
-    for (const listener of this.#listeners ?? []) listener();
+    for (const listener of this.#listeners?.splice(0) ?? []) listener();
   }
 }

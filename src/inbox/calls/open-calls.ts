@@ -3,6 +3,7 @@ import { within } from "../../util/within.ts";
 import type { Processed } from "../../message/outcome.ts";
 import type { Pause } from "../worker/pause.ts";
 import type { BeginLimit } from "./begin-limit.ts";
+import { Roster } from "../../util/roster.ts";
 
 /** A message that waits for a running handler's key leaves only when that handler ends. */
 const leaveMs = 1_000;
@@ -14,7 +15,7 @@ const leaveMs = 1_000;
 export class OpenCalls {
   readonly #pause: Pause;
   /** The oldest first. */
-  readonly #open = new Set<BeginLimit>();
+  readonly #open = new Roster<BeginLimit>();
   /** Resolves when the refused calls have rolled back. A serverless process may be frozen as soon as it has its answer. */
   #left: Promise<unknown> | undefined;
 
@@ -35,7 +36,7 @@ export class OpenCalls {
   ): Promise<Processed[]> {
     const pause = this.#pause;
     await pause.refresh();
-    this.#open.add(limit);
+    const leave = this.#open.add(limit);
     try {
       if (pause.isOn) {
         void limit.pause(pause.answer);
@@ -47,7 +48,7 @@ export class OpenCalls {
       if (limit.isPaused && outcomes.includes(limit.refusal)) await this.#left;
       return outcomes;
     } finally {
-      this.#open.delete(limit);
+      leave();
     }
   }
 }

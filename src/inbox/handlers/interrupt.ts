@@ -3,6 +3,7 @@ import type { LaneTransaction } from "../../store/transaction/lane-transaction.t
 import type { TransactionEnd } from "../attempt/transaction-end.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { Roster } from "../../util/roster.ts";
 
 /** How long a transaction that a stop has interrupted may take to roll back. Its connection is then closed. */
 export const rollbackMs = 1_000;
@@ -16,8 +17,8 @@ export class Interrupt {
   readonly #timeoutMs: number;
   /** Of all handlers so far. Those of settled handlers do nothing. */
   readonly #rejects: ((error: Error) => void)[] = [];
-  /** The lists of `watchesOf` that it is in. */
-  readonly #lists: Set<Interrupt>[] = [];
+  /** Each takes it out of a list of `watchesOf`. */
+  readonly #leaves: (() => void)[] = [];
   #controller: AbortController | undefined;
   #ended: Error | undefined;
   #lost: Error | undefined;
@@ -74,7 +75,7 @@ export class Interrupt {
 
   close(): void {
     clearTimeout(this.#timer);
-    for (const list of this.#lists) list.delete(this);
+    for (const leave of this.#leaves) leave();
   }
 
   /** Stops waiting now. */
@@ -87,19 +88,19 @@ export class Interrupt {
   #follow(signal: AbortSignal, reason: () => Error): void {
     if (signal.aborted) return this.end(reason());
     const list = watchesOf.get(signal) ?? Interrupt.#listen(signal, reason);
-    if (!list.has(this)) this.#lists.push(list.add(this));
+    this.#leaves.push(list.add(this));
   }
 
-  static #listen(signal: AbortSignal, reason: () => Error): Set<Interrupt> {
-    const list = new Set<Interrupt>();
+  static #listen(signal: AbortSignal, reason: () => Error): Roster<Interrupt> {
+    const list = new Roster<Interrupt>();
     watchesOf.set(signal, list);
-    signal.addEventListener("abort", () => list.forEach((watch) => watch.end(reason())), { once: true });
+    signal.addEventListener("abort", () => [...list].forEach((watch) => watch.end(reason())), { once: true });
     return list;
   }
 }
 
 /** A signal has one listener for all transactions, because adding and removing listeners is slow. */
-const watchesOf = new WeakMap<AbortSignal, Set<Interrupt>>();
+const watchesOf = new WeakMap<AbortSignal, Roster<Interrupt>>();
 
 const tookTooLong = (ms: number): Error =>
   new InboxError("handler-timeout", `The handler took longer than ${ms} ms.`);

@@ -25,9 +25,9 @@ export class OpenRequest {
   }
 
   /** Lets later webhooks go on. Never rejects. */
-  async end(): Promise<void> {
+  end(): Promise<void> | undefined {
     this.#hasEnded = true;
     this.keptTurn?.end();
-    await this.place?.release();
+    return this.place?.release();
   }
 }

@@ -3,6 +3,7 @@ import type { Driver, DriverConnection } from "./driver.ts";
 import { hold, noteWaits, type Held } from "./held-connections.ts";
 import { hasWaitedInVain, PoolBusy } from "./pool-busy.ts";
 import { askActivity, endSessions, type Activity, type Session } from "./server-activity.ts";
+import { Roster } from "../../util/roster.ts";
 
 /** In milliseconds. Tests shorten them. */
 export interface SilenceLimits {
@@ -61,7 +62,7 @@ export function leaveGoneServers(driver: Driver, limits: SilenceLimits = usualLi
 class SilenceWatch {
   readonly #driver: Driver;
   readonly #limits: SilenceLimits;
-  readonly #held = new Set<Held<Wait>>();
+  readonly #held = new Roster<Held<Wait>>();
   #timer: NodeJS.Timeout | undefined;
   /** How many idle connections of the pool may be silent, too. */
   #doubtful = 0;
@@ -140,15 +141,14 @@ class SilenceWatch {
     const orphans: Session[] = [];
     for (const held of overdue) {
       const { connection, wait } = held;
-      if (wait === undefined || !this.#held.has(held)) continue;
+      if (wait === undefined) continue;
       const isSilent = this.#isSilent(held, wait, activity);
       wait.before = activity;
-      if (!isSilent) continue;
+      if (!isSilent || !held.leave!()) continue;
       const waitedMs = performance.now() - wait.since;
       const session = sessionOf(connection, activity);
       // A younger one has only got the same process id.
       if (session !== undefined && session.ageMs >= waitedMs - this.#limits.answerMs) orphans.push(session);
-      this.#held.delete(held);
       this.#doubtful = Math.min(this.#driver.maxConnections ?? 10, 100);
       connection.discard(new Error(`it has been silent for ${Math.round(waitedMs / 1_000)} s`));
     }

@@ -1,5 +1,6 @@
 import type { HandlerFormat } from "../statement.ts";
 import type { DriverConnection } from "./driver.ts";
+import type { Roster } from "../../util/roster.ts";
 
 /** A connection that is in use. */
 export interface Held<Wait> {
@@ -12,12 +13,14 @@ export interface Held<Wait> {
   hasWebhook?: boolean | undefined;
   /** Set by `noteWaits`, until the statement that was then the last has its answer. */
   wait: Wait | undefined;
+  /** Set by `hold`. Takes it out of its roster. */
+  leave?: () => boolean;
 }
 
 /** Returns the same connection. `held` is in `all` until it is given back. */
-export function hold<One extends Held<unknown>>(all: Set<One>, held: One): DriverConnection {
+export function hold<One extends Held<unknown>>(all: Roster<One>, held: One): DriverConnection {
   const { connection } = held;
-  all.add(held);
+  const leave = (held.leave = all.add(held));
   return {
     ...connection,
     query<Row>(text: string, values?: readonly unknown[], format?: HandlerFormat) {
@@ -28,11 +31,11 @@ export function hold<One extends Held<unknown>>(all: Set<One>, held: One): Drive
       return (held.last = connection.query<Row>(text, values, format));
     },
     release() {
-      all.delete(held);
+      leave();
       connection.release();
     },
     discard(reason) {
-      all.delete(held);
+      leave();
       connection.discard(reason);
     },
   };

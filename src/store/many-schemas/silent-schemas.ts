@@ -2,6 +2,7 @@ import { ignore, InboxError } from "../../errors.ts";
 import type { Driver } from "../drivers/driver.ts";
 import { hold, noteWaits, type Held } from "../drivers/held-connections.ts";
 import type { Silence } from "./find-silence.ts";
+import { Roster } from "../../util/roster.ts";
 
 /** `findSilence` for one database. */
 export type FindSilence = (schema: string, before?: Silence) => Promise<Silence | undefined>;
@@ -27,7 +28,7 @@ export const doesNotAnswer = (schema: string): InboxError =>
  */
 export class SilentSchemas {
   readonly #find: FindSilence;
-  readonly #held = new Set<HeldForSchema>();
+  readonly #held = new Roster<HeldForSchema>();
   /** By the schema that is probed. The one that was probed longest ago comes first. */
   readonly #silences = new Map<string, Silence>();
   #timer: NodeJS.Timeout | undefined;
@@ -81,7 +82,7 @@ export class SilentSchemas {
   #closeSilent(): void {
     for (const held of this.#held) {
       if (held.wait === undefined || !this.has(held.schema)) continue;
-      this.#held.delete(held);
+      held.leave!();
       held.connection.discard(doesNotAnswer(held.schema));
     }
   }

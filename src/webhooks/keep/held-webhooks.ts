@@ -25,8 +25,9 @@ const bytesOf = (one: Received): number =>
 export class HeldWebhooks {
   readonly #mostBytes: number;
   readonly #now: () => number;
-  /** Oldest first. */
-  readonly #held = new Map<Received, Held>();
+  /** Oldest first. It must not refer to the webhooks, for the reason that `Roster` gives. */
+  readonly #held = new Set<Held>();
+  readonly #heldAs = new WeakMap<Received, Held>();
   readonly #bytesOfRoutes = new WeakMap<object, number>();
   #bytes = 0;
   #reservedBytes = 0;
@@ -54,10 +55,11 @@ export class HeldWebhooks {
   /** Counts the webhooks of a request until the returned function is called. One that has several holders counts once, for the first one's route. */
   hold(all: readonly Received[], route: object = this): () => void {
     for (const one of all) {
-      let held = this.#held.get(one);
-      if (held === undefined) {
+      let held = this.#heldAs.get(one);
+      if (held === undefined || held.holders === 0) {
         held = { at: this.#now(), bytes: bytesOf(one), route, isReserved: this.isFull, holders: 0 };
-        this.#held.set(one, held);
+        this.#heldAs.set(one, held);
+        this.#held.add(held);
         this.#count(held, held.bytes);
       }
       held.holders++;
@@ -66,9 +68,9 @@ export class HeldWebhooks {
   }
 
   #leave(one: Received): void {
-    const held = this.#held.get(one)!;
+    const held = this.#heldAs.get(one)!;
     if (--held.holders > 0) return;
-    this.#held.delete(one);
+    this.#held.delete(held);
     this.#count(held, -held.bytes);
   }
 
