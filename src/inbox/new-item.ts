@@ -8,21 +8,11 @@ import { readEntity } from "./claim/read-version.ts";
 /** Makes an item of a message that has just arrived, and is for the route's handler now. */
 export function itemToHandle(context: LaneContext, message: Message, origin: Arrival): Item {
   const { route, storesWebhooks } = context.settings;
-  const { source = route.storesAs, onSettled, delivery, caller, scope, limit, suspect } = origin;
-  const isAmongWebhooks = storesWebhooks;
-  return newItem(context, message, {
-    source,
-    isAmongWebhooks,
-    onSettled,
-    delivery,
-    caller,
-    scope,
-    limit,
-    suspect,
-  });
+  const source = origin.source ?? route.storesAs;
+  return newItem(context, message, { ...origin, source, isAmongWebhooks: storesWebhooks });
 }
 
-type Arrival = Omit<ItemOrigin, "source"> & { readonly source?: string | undefined };
+type Arrival = Omit<ItemOrigin, "source" | "pending"> & { readonly source?: string | undefined };
 
 /** Makes an item of a message that has just arrived. */
 export function newItem(

@@ -7,6 +7,7 @@ export interface Descent {
 
 /** Splits the name of a consumer or producer. Returns `undefined` for an ordinary one. */
 export function descentOf(consumer: string): Descent | undefined {
+  if (!/[@#]/.test(consumer)) return undefined;
   const [, name = consumer, version, correction] =
     /^(.+?)(?:@([1-9]\d{0,9}))?(#[^#]+)?$/s.exec(consumer) ?? [];
   if (name === consumer) return undefined;

@@ -5,6 +5,7 @@ import { canonicalHash } from "./former-json-hash/canonical-hash.ts";
 import { jsonMeaning } from "./json-meaning.ts";
 import { minimalPointers, pointerTree, type PointerTree } from "./json-pointer.ts";
 import { showValue } from "../util/show-value.ts";
+import { byText } from "../util/by-text.ts";
 
 /**
  * How payloads are compared. `json`: JSON objects and arrays by what they mean, everything else byte by byte. `except`: JSON
@@ -80,12 +81,14 @@ export function parseFingerprintMode(
   return { by: "json", except: pointerTree(pointers, "fingerprint mode") };
 }
 
+const parsedMode = byText(parseFingerprintMode);
+
 /**
  * Computes the fingerprint of a payload. Strings count as their UTF-8. In a JSON mode, a payload that is not a JSON object or
  * array, or that two readers could understand differently, is compared by its bytes. Throws only for an unknown mode.
  */
 export function computeFingerprint(mode: FingerprintMode, payload: Uint8Array | string | null): Fingerprint {
-  const parsed = parseFingerprintMode(mode);
+  const parsed = parsedMode(mode);
   if (payload === null) return { mode, digest: "" };
   if (parsed.by === "json") {
     if (mode[1] === "1") return { mode, digest: shortened(canonicalHash(payload, parsed.except)) };

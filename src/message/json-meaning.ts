@@ -2,7 +2,7 @@ import { canonicalNumber } from "./canonical-number.ts";
 import type { PointerTree } from "./json-pointer.ts";
 import { maxJsonDepth } from "./limits.ts";
 import { decodeUtf8 } from "./utf8.ts";
-import { parseJson } from "../util/parse-json.ts";
+import { unquote } from "./json-parts.ts";
 
 /**
  * Computes a digest of what a JSON object or array means: the order of keys, white space, escapes, and the spelling of
@@ -193,8 +193,7 @@ class Reader {
   /** The value of the string that was just read. */
   textFrom(from: number): string {
     const raw = decodeUtf8(this.text.subarray(from, this.at));
-    if (raw === undefined) this.refuse();
-    return (parseJson(raw) as string | undefined) ?? this.refuse();
+    return (raw && unquote(raw)) ?? this.refuse();
   }
 
   number(): void {

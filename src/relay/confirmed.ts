@@ -26,8 +26,8 @@ const reportedFailure =
 
 /** Looks into the result of `sent(result)`. Waits for a call that is still running, and does not take a failed response or a reported error for success. */
 export async function confirmed(answer: Answer): Promise<Answer> {
-  if (!isSent(answer)) return answer;
-  let { result } = answer;
+  if (!isSent(answer) || answer.result === undefined) return answer;
+  let result: unknown = answer.result;
   try {
     if (Array.isArray(result) && result.some(isThenable)) result = await Promise.all(result);
     else if (isThenable(result)) result = await result;

@@ -155,12 +155,11 @@ export class Calls {
   }
 
   /** Before the caller goes on, because then it may end the pool. The upkeep may wait for a connection, so not everyone waits for its end. */
-  async #afterUpkeep(outcomes: Processed[], hasWebhook: boolean): Promise<Processed[]> {
+  #afterUpkeep(outcomes: Processed[], hasWebhook: boolean): Processed[] | Promise<Processed[]> {
     const called = this.#context.upkeep.called(this.#context.breakers);
     if (called === undefined) return outcomes;
     const hasWaited = outcomes.some(({ outcome, error }) => outcome === "busy" || isStoreAway(error));
-    if (hasWebhook || hasWaited) await within(called, hasWebhook ? upkeepMs.webhook : upkeepMs.afterWait);
-    else await called;
-    return outcomes;
+    const ms = hasWebhook ? upkeepMs.webhook : upkeepMs.afterWait;
+    return (hasWebhook || hasWaited ? within(called, ms) : called).then(() => outcomes);
   }
 }

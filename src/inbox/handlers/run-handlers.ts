@@ -298,21 +298,7 @@ export interface Work extends Ran {
  * kept.
  */
 export function workOf({ open, behind }: Claimed, { unreadable }: Readable, ran: Ran): Work {
-  // Written out, because a spread took 3% of a message's processor time.
-  const { results, statements, callbacks, startedAt, workMs } = ran;
-  if (ran.ran.length === open.length)
-    return {
-      ran: ran.ran,
-      results,
-      statements,
-      callbacks,
-      startedAt,
-      workMs,
-      behind: [],
-      done: open,
-      unreadable,
-      left: [],
-    };
+  if (ran.ran.length === open.length) return { ...ran, behind: [], done: open, unreadable, left: [] };
   const handled = new Set(ran.ran);
   const refused = new Set(unreadable.map(({ item }) => item));
   const stored: Item[] = [];

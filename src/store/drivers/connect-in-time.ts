@@ -12,7 +12,7 @@ export interface ConnectLimit {
  * Waits up to `timeoutMs` for a connection. Throws `store-unavailable` after that, and for errors of the
  * driver. A connection that arrives later goes to `giveBack`.
  */
-export async function connectInTime<C>(
+export function connectInTime<C>(
   connect: () => PromiseLike<C>,
   giveBack: (late: C) => void,
   { timeoutMs, why }: ConnectLimit,

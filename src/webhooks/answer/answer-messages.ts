@@ -1,5 +1,5 @@
 import type { Answer } from "../../inbox/calls/answers.ts";
-import { isRejected, type Message, type Received } from "../../message/message.ts";
+import { isRejected, type Message, type Received, type RejectedMessage } from "../../message/message.ts";
 import { senderIn } from "../../message/senders/sender.ts";
 import { noteExchange } from "../exchange.ts";
 import type { ReceiverSettings, VerifiedRequest } from "../http-options.ts";
@@ -9,28 +9,34 @@ import { Refusal } from "./problem.ts";
 import { refusalResponse } from "./refusal-response.ts";
 import { emptyAnswer, responseOf } from "./stored-response.ts";
 import { answerAs4 } from "./answer-as4.ts";
+import { ServedRequest } from "../read/served-request.ts";
 
-/** Processes the messages of a request, and returns one response for all of them. */
-export async function answerMessages(
+/** Our own server only reads a response, so the applied messages of a route can share one. */
+const sharedResponses = new WeakMap<ReceiverSettings, Response>();
+
+/** Processes the messages of a request, and returns one response for all of them. Throws or rejects with a `Refusal`. */
+export function answerMessages(
   messages: readonly Received[],
   verified: VerifiedRequest,
-): Promise<Response> {
-  const { options, settings, settle } = verified;
+): Response | Promise<Response> {
+  const { settings } = verified;
   const [first] = messages;
   if (first === undefined) return new Response(null, { status: settings.settledStatus ?? 204 });
   refuseUnreadable(messages, settings);
   if (messages.length > 1) return answerBatch(messages, verified);
-  if (isRejected(first)) {
-    const [processed] = await settle([first], async (call) => [await options.engine.process(first, call)]);
-    // It is in quarantine, but its sender may be able to send less at once.
-    if (first.rejected.code === "too-large" && processed!.settle !== "retry") {
-      const title = "The request contains too many messages, or they are too large.";
-      throw new Refusal({ status: 413, code: "too-large", title, detail: first.rejected.text });
-    }
-    return outcomeResponse(processed!, settings.settledStatus);
+  if (isRejected(first)) return answerRejected(first, verified);
+  return settings.format?.name === "as4" ? answerAs4(first, verified) : answerOne(first, verified);
+}
+
+async function answerRejected(one: RejectedMessage, verified: VerifiedRequest): Promise<Response> {
+  const { options, settings, settle } = verified;
+  const [processed] = await settle([one], async (call) => [await options.engine.process(one, call)]);
+  // It is in quarantine, but its sender may be able to send less at once.
+  if (one.rejected.code === "too-large" && processed!.settle !== "retry") {
+    const title = "The request contains too many messages, or they are too large.";
+    throw new Refusal({ status: 413, code: "too-large", title, detail: one.rejected.text });
   }
-  if (settings.format?.name !== "as4") return answerOne(first, verified);
-  return answerAs4(first, verified);
+  return outcomeResponse(processed!, settings.settledStatus);
 }
 
 function refuseUnreadable(messages: readonly Received[], { format, isQuestion }: ReceiverSettings): void {
@@ -54,9 +60,10 @@ async function answerOne(message: Message, verified: VerifiedRequest): Promise<R
   const refusal = isDone(processed!) ? undefined : await refusalResponse([message], [processed!], verified);
   if (refusal !== undefined) return refusal;
   if (processed!.outcome === "duplicate") stored ??= await options.engine.answers.find(message);
-  return stored === undefined
-    ? outcomeResponse(processed!, settings.settledStatus)
-    : responseOf(forSender(stored, verified));
+  if (stored !== undefined) return responseOf(forSender(stored, verified));
+  const respond = (): Response => outcomeResponse(processed!, settings.settledStatus);
+  const isShared = processed!.outcome === "applied" && verified.request instanceof ServedRequest;
+  return isShared ? sharedResponses.getOrInsertComputed(settings, respond) : respond();
 }
 
 /** A sender repeats a webhook until it gets the status that it counts as delivered. */

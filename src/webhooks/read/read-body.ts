@@ -13,7 +13,7 @@ export interface BodyLimits {
  * Reads the raw body of a request, and checks the limits while it arrives. Throws a Refusal if the body is too large, too
  * slow, encoded or incomplete.
  */
-export async function readBody(request: AnyRequest, limits: BodyLimits): Promise<Uint8Array> {
+export function readBody(request: AnyRequest, limits: BodyLimits): Promise<Uint8Array> {
   const encoding = request.headers.get("content-encoding");
   if (encoding !== null && encoding.toLowerCase() !== "identity") {
     // Signatures cover the bytes that were sent, and an unpacked body could have any size.
@@ -32,7 +32,7 @@ export async function readBody(request: AnyRequest, limits: BodyLimits): Promise
     );
   }
   const { body } = request;
-  return body === null ? new Uint8Array() : collect((sink) => fromWeb(body, sink), limits);
+  return body === null ? Promise.resolve(new Uint8Array()) : collect((sink) => fromWeb(body, sink), limits);
 }
 
 /** Takes the chunks of a body. */

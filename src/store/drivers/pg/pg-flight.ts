@@ -65,10 +65,10 @@ export function pgFlights(parts: PgFlightParts, lost: OnLost, mayName: boolean):
   };
 
   function entryOf(statement: PendingStatement): Entry | null {
-    const wireValues: WireValue[] = [];
+    const wireValues = [...(statement.values ?? [])] as WireValue[];
     try {
-      for (const value of statement.values ?? [])
-        wireValues.push(typeof value === "string" ? value : ((toWire(value) ?? null) as WireValue));
+      for (let i = 0; i < wireValues.length; i++)
+        if (typeof wireValues[i] !== "string") wireValues[i] = (toWire(wireValues[i]) ?? null) as WireValue;
     } catch (error) {
       reject(statement, error);
       return null;
@@ -265,7 +265,7 @@ function createReceiver(
     if (sent[0]!.kind !== "simple") sent[0]!.at++;
   }
 
-  return Object.assign(Object.create(receiverPrototype ?? Object.prototype) as object, {
+  const receiver = {
     // OpenTelemetry copies a query that has no such property, to add a comment.
     name: undefined,
     text: "",
@@ -277,6 +277,7 @@ function createReceiver(
       if (entry === undefined) return;
       if (entry.complete) nextResult(entry);
       entry.use!.description.fields = fields;
+      entry.use!.description.blank = undefined;
     },
     handleDataRow(message: { fields: readonly (string | null)[] }) {
       const entry = current();
@@ -302,7 +303,8 @@ function createReceiver(
       if (isServerError(error) && group) group.error ??= error;
       else lost(error);
     },
-  });
+  };
+  return receiverPrototype ? Object.assign(Object.create(receiverPrototype) as object, receiver) : receiver;
 }
 
 const isServerError = (error: unknown): boolean =>
@@ -327,10 +329,15 @@ function rowOf(
   values: readonly (string | null)[],
   parserOf: PgFlightParts["parserOf"],
 ): unknown {
-  const { fields } = use!.description;
+  const { description } = use!;
+  const { fields } = description;
   const asArray = format?.rowMode === "array";
   const list: unknown[] = [];
-  const named: Record<string, unknown> = {};
+  // V8 makes a slow and large object of one that gets many keys one by one.
+  const named: Record<string, unknown> =
+    fields.length > 12 && !asArray
+      ? { ...(description.blank ??= Object.fromEntries(fields.map(({ name }) => [name, null]))) }
+      : {};
   for (let i = 0; i < fields.length; i++) {
     const { name, dataTypeID } = fields[i]!;
     const text = values[i] ?? null;

@@ -11,7 +11,8 @@ export interface StatementUse {
   readonly parses: boolean;
   /** Whether the server must describe the rows. */
   readonly describes: boolean;
-  readonly description: { fields: readonly PgField[] };
+  /** `blank`: a row of nulls. */
+  readonly description: { fields: readonly PgField[]; blank?: object | undefined };
 }
 
 interface Kept extends StatementUse {
@@ -29,7 +30,7 @@ export const unnamed = (): StatementUse => ({
   name: "",
   parses: true,
   describes: true,
-  description: { fields: [] },
+  description: { fields: [], blank: undefined },
 });
 
 /** Texts that get a name when they come for the second time. */

@@ -112,7 +112,7 @@ export class MessageWriter {
     const at = this.#end;
     // For short ASCII, a loop is faster than the call into Node.js.
     let i = 0;
-    if (text.length <= 128)
+    if (text.length <= 12)
       for (; i < text.length && text.charCodeAt(i) < 0x80; i++) slab[at + i] = text.charCodeAt(i);
     this.#end += i === text.length ? i : slab.write(text, at);
   }

@@ -164,12 +164,7 @@ function hold(client: PgClientLike, session: Session, { mayName, wanted }: Holdi
 
   return {
     query(text, values, format) {
-      let resolve!: (result: QueryResult<never>) => void;
-      let fail!: (error: unknown) => void;
-      const answer = new Promise<QueryResult<never>>((yes, no) => {
-        resolve = yes;
-        fail = no;
-      });
+      const { promise: answer, resolve, reject: fail } = Promise.withResolvers<QueryResult<never>>();
       // Marked as handled only if it fails, because a second promise for each statement would cost a tenth of
       // its time.
       const reject = (error: unknown) => {
