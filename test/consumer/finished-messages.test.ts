@@ -15,8 +15,9 @@ const oldBytes = (): number =>
 /** The parsed payload has a list of this size, and each message refers to its payload. */
 const ballastBytes = 80_000;
 const ballast = Array.from({ length: ballastBytes / 8 }, () => 0);
-const atOnce = 4;
-const rounds = 30;
+/** Enough that V8 replaces the table of each set that has them. */
+const atOnce = 16;
+const rounds = 10;
 
 test("finished webhooks die in V8's young generation, so a busy service does not fill its heap with them", async (t) => {
   const { options, closing } = await shop(t);
@@ -51,5 +52,5 @@ test("finished webhooks die in V8's young generation, so a busy service does not
   while (growths.length < rounds) growths.push(await round());
   // A full collection makes one round negative, and a stack frame may still have the last webhook of a round.
   const usual = growths.toSorted((a, b) => a - b)[rounds / 2]!;
-  assert.ok(usual < ballastBytes / 2, `The old generation grew by ${usual} bytes for each webhook.`);
+  assert.ok(usual < ballastBytes / 4, `The old generation grew by ${usual} bytes for each webhook.`);
 });
