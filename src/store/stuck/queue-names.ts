@@ -24,6 +24,7 @@ export const runningQueues = `(
                         where d.queue = n.queue and d.kind in ('pause', 'resume') order by d.id desc limit 1) d on true
    where d.kind is distinct from 'pause') n`;
 
-/** When someone last decided about a message or an effect. Its age begins again then. By quarantine_digest. */
+/** When someone last decided about a message or an effect. Its age begins again then. By quarantine_digest and quarantine_repaired. */
 export const decidedAt = (digest: string): string =>
-  `(select max(q.decided_at) from inbox.quarantine q where q.digest = ${digest} or q.repaired_digest = ${digest})`;
+  `greatest((select max(q.decided_at) from inbox.quarantine q where q.digest = ${digest}),
+            (select max(q.decided_at) from inbox.quarantine q where q.repaired_digest = ${digest}))`;
