@@ -277,7 +277,6 @@ function createReceiver(
       if (entry === undefined) return;
       if (entry.complete) nextResult(entry);
       entry.use!.description.fields = fields;
-      entry.use!.description.blank = undefined;
     },
     handleDataRow(message: { fields: readonly (string | null)[] }) {
       const entry = current();
@@ -329,15 +328,10 @@ function rowOf(
   values: readonly (string | null)[],
   parserOf: PgFlightParts["parserOf"],
 ): unknown {
-  const { description } = use!;
-  const { fields } = description;
+  const { fields } = use!.description;
   const asArray = format?.rowMode === "array";
   const list: unknown[] = [];
-  // V8 makes a slow and large object of one that gets many keys one by one.
-  const named: Record<string, unknown> =
-    fields.length > 12 && !asArray
-      ? { ...(description.blank ??= Object.fromEntries(fields.map(({ name }) => [name, null]))) }
-      : {};
+  const named: Record<string, unknown> = {};
   for (let i = 0; i < fields.length; i++) {
     const { name, dataTypeID } = fields[i]!;
     const text = values[i] ?? null;

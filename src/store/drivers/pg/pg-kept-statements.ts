@@ -11,8 +11,7 @@ export interface StatementUse {
   readonly parses: boolean;
   /** Whether the server must describe the rows. */
   readonly describes: boolean;
-  /** `blank`: a row of nulls. */
-  readonly description: { fields: readonly PgField[]; blank?: object | undefined };
+  readonly description: { fields: readonly PgField[] };
 }
 
 interface Kept extends StatementUse {
@@ -30,7 +29,7 @@ export const unnamed = (): StatementUse => ({
   name: "",
   parses: true,
   describes: true,
-  description: { fields: [], blank: undefined },
+  description: { fields: [] },
 });
 
 /** Texts that get a name when they come for the second time. */
