@@ -81,7 +81,7 @@ async function pressRetry(): Promise<void> {
     await page.goto(`${url}/ops`);
     await page.getByRole("navigation").getByRole("link", { name: "Problems" }).click();
     await page.locator("main tbody a").first().click();
-    const reason = page.getByLabel("Reason");
+    const reason = page.getByRole("textbox", { name: "Reason" }).first();
     // For up to two seconds after a failure, the page asks to be loaded again.
     await until(async () => (await page.reload()) !== null && (await reason.isVisible()), Boolean);
     await reason.fill("The account exists now.");
