@@ -1,9 +1,6 @@
 import { textArray } from "../array.ts";
 import { onlyValue, queryByIndex, type StoreCore } from "../connection.ts";
-
-const ofSource = `from inbox.waiting w
-                  where w.queue = $1::text and w.source = n.name and w.slot = s.slot and w.state in ('ready', 'scheduled')
-                    and not starts_with(w.queue, '>')`;
+import { ofSource } from "./due-sources.ts";
 
 /** By `slot_pkey`, and `worker_pkey` for each leased slot. Two probes of `waiting_source` for each source and slot of such a service. */
 const awaitsSql = `
@@ -16,8 +13,8 @@ select exists (
                                        from inbox.worker w where w.id = s.worker_id and w.queue = s.queue and w.source = '') end
                offset 0) s
    cross join unnest($2::text::text[]) as n (name)
-   where (select true ${ofSource} and w.due_at is null limit 1)
-      or (select true ${ofSource} and w.due_at <= statement_timestamp() limit 1)) as awaits`;
+   where (select true ${ofSource} and w.slot = s.slot and w.due_at is null limit 1)
+      or (select true ${ofSource} and w.slot = s.slot and w.due_at <= statement_timestamp() limit 1)) as awaits`;
 
 /** Whether a message of these sources is due in a slot that a service of other routes leases, or has just left to them. */
 export const awaitsSlot = (store: StoreCore, queue: string, sources: readonly string[]): Promise<boolean> =>

@@ -1,7 +1,8 @@
 import { textArray } from "../array.ts";
 import { columnOf, queryOften, type StoreCore } from "../connection.ts";
 
-const ofSource = `from inbox.waiting w
+/** The rows `w` of the source `n.name` in the queue `$1`, as `waiting_source` has them. */
+export const ofSource = `from inbox.waiting w
                  where w.queue = $1::text and w.source = n.name and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')`;
 
 /**
