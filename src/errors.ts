@@ -92,7 +92,8 @@ const final = {
   "unsafe-xml": "The document has a DOCTYPE, which AS4 forbids. It was not parsed.",
   "payload-damaged":
     "A stored message cannot be decrypted with its key. It was changed, or belongs to another message.",
-  "entry-missing": "There is no entry with this number, or it was purged.",
+  "entry-missing":
+    "The entry was purged, or never existed. The entry of a failed webhook also ends when its sender repeats it.",
   "already-decided": "Someone has already decided on this entry. The message says who, when and what.",
   "already-applied":
     "A message with this id is already applied. Discard the entry, or repair it under another id.",

@@ -243,6 +243,10 @@ export function isLeftToSender({ events }: Journal, { status }: Answer, since: n
 /** A decision is refused if a copy from the broker was faster. */
 export const cameSecond = ({ code }: InboxError): boolean => code.startsWith("already-");
 
+/** docs/reference/errors.md: the entry of a failed webhook ends when its sender repeats it. */
+export const wasReopened = ({ code }: InboxError, message: Sent | undefined): boolean =>
+  code === "entry-missing" && message?.way === "http" && message.role === "original";
+
 /** The doctor may advise to retire a source while the lease of its last reader lasts. The command refuses then. `said` is its error. */
 export const isStillRead = (words: readonly string[], said: string): boolean =>
   words.includes("retire") && / still (read|run)\b/.test(said);

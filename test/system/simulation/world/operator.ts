@@ -2,7 +2,7 @@ import type { InboxError, QuarantineRow } from "transactional-inbox";
 import type { Random } from "../../../../examples/demo/random.ts";
 import { checkQuarantined, checkRefused, noteLate } from "../check/decisions.ts";
 import { lineOf } from "../check/effects.ts";
-import { cameSecond } from "../check/excuses.ts";
+import { cameSecond, wasReopened } from "../check/excuses.ts";
 import { consumer, isOurs, now, routeName, type Body, type EffectBody } from "../protocol.ts";
 import { effectName, type Sent } from "./journal.ts";
 import type { World } from "./world.ts";
@@ -34,8 +34,8 @@ export async function openEntries(world: World): Promise<Entry[]> {
     for (const row of rows) {
       if (row.consumer !== undefined && !isOurs(row.consumer)) continue;
       const name = `${schema} ${row.id}`;
-      if (!entries.has(name)) entries.set(name, await examine(world, schema, row));
-      found.push(entries.get(name)!);
+      const entry = entries.get(name) ?? (await examine(world, schema, row));
+      if (entry !== undefined) found.push(entries.getOrInsert(name, entry));
     }
   }
   return found;
@@ -57,10 +57,12 @@ function checkRoute({ journal }: World, { route, messageId }: QuarantineRow): vo
     );
 }
 
-/** Reads a new entry, and checks that it had a reason to be made. */
-async function examine(world: World, schema: string, row: QuarantineRow): Promise<Entry> {
+/** Reads a new entry, and checks that it had a reason to be made. `undefined`: its sender has just repeated the webhook. */
+async function examine(world: World, schema: string, row: QuarantineRow): Promise<Entry | undefined> {
   const { journal } = world;
-  const { body } = (await world.admin(schema).entry(row.id))!;
+  const shown = await world.admin(schema).entry(row.id);
+  if (shown === undefined && journal.original(row.messageId ?? "")?.way === "http") return undefined;
+  const { body } = shown!;
   const text = Buffer.from(body?.payload ?? []).toString();
   if (row.destination !== undefined) {
     const effect = JSON.parse(text) as EffectBody;
@@ -91,7 +93,8 @@ export async function decide(world: World, random: Random, lastWord: boolean): P
     // An operator who is told that a conflict was dealt with discards it.
     if (kind === "give an id to" && refusal !== undefined)
       await refusalOf(world, carryOut(world, entry, "discard"));
-    else if (refusal !== undefined && !cameSecond(refusal)) throw refusal;
+    else if (refusal !== undefined && !cameSecond(refusal) && !wasReopened(refusal, entry.message))
+      throw refusal;
     // docs/operations/repairs.md: a malformed delivery can be discarded until it has been read.
     if (refusal === undefined && entry.row.code !== "malformed" && world.setup.rough && random.chance(0.3))
       await decideAgain(world, entry, kind);
