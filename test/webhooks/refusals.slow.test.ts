@@ -6,6 +6,7 @@ import { as4 } from "../../src/edi.ts";
 import {
   defineConsumer,
   formats,
+  idempotent,
   PermanentError,
   quarantine,
   sql,
@@ -89,6 +90,16 @@ for (const [name, route] of Object.entries(keeping)) {
     assert.deepEqual([await bookings(), await waiting()], [["a1"], []]);
   });
 }
+
+test("without ids, a refused webhook keeps its status if its repeat is stored beside it", async (t) => {
+  const handler: MessageHandler = () => new Response(null, { status: 403 });
+  const { replica, pause, retryNow, waiting } = await vendorShop(t, { handler, protect: idempotent() });
+  assert.equal(await replica().status(1), 403);
+  await pause();
+  await retryNow();
+  assert.equal(await replica().status(1), 403);
+  assert.equal((await waiting()).length, 2);
+});
 
 test("a webhook that only the worker has refused gets that status from quarantine", async (t) => {
   const { replica, state, admin, pause } = await vendorShop(t, { retry: { maxAttempts: 1 } });

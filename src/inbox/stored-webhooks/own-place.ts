@@ -16,7 +16,7 @@ export const needsOwnPlace = (context: LaneContext, item: Item): boolean =>
   item.pending === undefined &&
   (item.request?.webhook !== undefined || isMovedWebhook(item));
 
-const hasNoIds = ({ settings: { protect } }: LaneContext): boolean =>
+export const hasNoIds = ({ settings: { protect } }: Pick<LaneContext, "settings">): boolean =>
   protect.kind === "idempotent" || protect.kind === "versions";
 
 /** The digest of a stored message's id, if its own may be a sibling of that. */

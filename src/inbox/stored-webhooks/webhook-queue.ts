@@ -3,7 +3,7 @@ import { hasWaiting } from "../../store/queue/has-waiting.ts";
 import { readRoutes } from "../../store/queue/routes.ts";
 import { findPlaces, makeCopy, meetCopy, noteRefusal, type Place } from "../../store/queue/webhook-copies.ts";
 import { listSchedules } from "../../store/workers/schedule.ts";
-import { placesOf } from "./own-place.ts";
+import { hasNoIds, placesOf } from "./own-place.ts";
 import { isSame } from "../identify.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { requestStateOf } from "./request-state.ts";
@@ -19,6 +19,8 @@ export interface WebhookQueue {
   isRepeat(one: Message, other: Message): boolean;
   /** For a repeat that has found its webhook stored. `reopened`: process it again. `awaited`: its sender must send it again. */
   meetCopy(message: Message): Promise<"reopened" | "awaited" | undefined>;
+  /** Whether a repeat can be stored beside its earlier delivery, because the route keeps no ids. */
+  readonly storesRepeats: boolean;
   /** Finds the rows in which a webhook waits, or is in quarantine. */
   findStored(message: Message): Promise<readonly Place[]>;
   /** Records there the status that its sender gets until it is applied. */
@@ -49,6 +51,7 @@ export function createWebhookQueue(
       if (mayRun && (await makeCopy(store, digestsOf(message), settings.route.names))) return "reopened";
       return meetCopy(store, digestsOf(message));
     },
+    storesRepeats: hasNoIds({ settings }),
     findStored: (message) => findPlaces(store, digestsOf(message)),
     noteRefusal: (message, status) => noteRefusal(store, digestsOf(message), status),
     hasProcessDied: () => inHand.guard?.hasRecentDeath === true,

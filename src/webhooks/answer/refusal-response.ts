@@ -47,7 +47,7 @@ async function refusalOf(
   }
   if (remembers && needsSender(one) && (settle === "retry" || isExhausted))
     await engine.answers.noteRefusal(one, 500).catch(ignore);
-  if (settle === "retry" || waitsFor === "worker") return undefined;
+  if (settle === "retry" || (waitsFor === "worker" && !engine.answers.storesRepeats)) return undefined;
   // An earlier release, or your own code, has stored it.
   if (isQuestion) return refusedWith(409);
   const places = remembers ? await engine.answers.findStored(one) : [];

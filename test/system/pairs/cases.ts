@@ -148,6 +148,7 @@ const ordinaryCases: readonly Case[] = [
   caseWith(["keep-nothing", "repair"]),
   // A route that keeps no order has its own rules for stored webhooks.
   caseWith(["stripe", "versions", "refuses"]),
+  caseWith(["keep-failed", "idempotent", "refuses"]),
 ];
 
 const routeEvents: Case = ["pause-consumer", "pause-route", "broken-release", "broken-type", "service-down"];
