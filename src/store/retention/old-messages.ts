@@ -28,13 +28,13 @@ delete from inbox.ledger_stretch where exists (select from rewritten)`;
 
 /** A note for each stretch that is new. Notes behind the end of a table that shrank are deleted. */
 const addNotesSql = `
-with gone as (
-  delete from inbox.ledger_stretch where first_page >= $1::float8::bigint
+with added as (
+  insert into inbox.ledger_stretch (first_page, consumer, oldest)
+  select page, '', '-infinity' from generate_series(0, $1::float8::bigint - 1, ${pagesPerStretch}) as page
+   where page not in (select l.first_page from inbox.ledger_stretch l where l.consumer = '')
+  on conflict do nothing
 )
-insert into inbox.ledger_stretch (first_page, consumer, oldest)
-select page, '', '-infinity' from generate_series(0, $1::float8::bigint - 1, ${pagesPerStretch}) as page
- where page not in (select l.first_page from inbox.ledger_stretch l where l.consumer = '')
-on conflict do nothing`;
+delete from inbox.ledger_stretch where first_page >= $1::float8::bigint`;
 
 /** Reads about 10,000 notes for 10,000,000 messages, once in each run. */
 const dueSql = `

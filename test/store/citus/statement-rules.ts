@@ -100,6 +100,9 @@ function faultsIn({ fields }: TreeNode, catalog: Catalog): readonly string[] {
     // Each server has numbers of its own.
     if ([...nodesIn(all)].some(({ kind }) => kind === "NEXTVALUEEXPR"))
       faults.push("a new identity in an insert that reads a table");
+    // Citus 13.2 leaves the names of those tables as they are, and the worker refuses them.
+    if ([...nodesIn(fields["cteList"])].some(isTable))
+      faults.push("a table in the with of an insert that reads a table");
   }
   if (isNode(onConflict)) {
     const { onConflictSet, onConflictWhere } = onConflict.fields;

@@ -54,6 +54,8 @@ const refusedStatements = {
     "a stable function in an insert that reads a table",
   "insert into decision (kind, decided_by, reason, subject) select 'retry', consumer, '', '{}' from source":
     "a new identity in an insert that reads a table",
+  "with gone as (delete from route) insert into bookmark select consumer, '', '', since from source":
+    "a table in the with of an insert that reads a table",
   "delete from bookmark returning updated_at::text": "a function in returning that is not immutable",
   "with gone as (delete from route returning consumer), noted as (insert into bookmark select consumer, '', '' from gone) select 1":
     "an insert inside with that reads only another part of it",
