@@ -8,7 +8,6 @@ import type { Placed, PlaceEffects } from "../outbox/outbox-calls.ts";
 import type { StoreFacts } from "../store/connection.ts";
 import type { NamedEffect } from "../store/effects/effect-results.ts";
 import { knownEffectWatch } from "../store/effects/known-effects.ts";
-import { markAsDeclared } from "../store/effects/relatives.ts";
 import { declareSql } from "../store/history/destination-history.ts";
 import { inSchema } from "../store/in-schema.ts";
 import { hasSchema } from "../store/many-schemas/find-schemas.ts";
@@ -60,9 +59,6 @@ export function placeEffects(definition: ConsumerDefinition): PlaceEffects {
     await handler?.outbox?.precede(tx, all, caller === "outbox.cancel");
     const groups = new Map<InSchema, Effect[]>();
     for (const effect of all) groups.getOrInsert(await schemaOf(tx, effect), []).push(effect);
-    // Otherwise a tenant's effect with the same id would count as this effect.
-    if (caller === "outbox.send" && all.some(({ tenant }) => tenant === ""))
-      await tx.query(markAsDeclared.text, []);
     const query = <Row>({ text, values }: Statement) =>
       tx.query<Row>(text, values) as Promise<QueryResult<Row>>;
     const placed: Placed<Effect>[] = [];

@@ -12,12 +12,13 @@ import {
 import type { StoreFacts } from "../connection.ts";
 import { userTransaction, type UserTransaction } from "../drivers/user-transaction.ts";
 import { inSchema } from "../in-schema.ts";
-import { aborted, notATransaction, openTransaction } from "../transaction/check-transaction.ts";
+import { aborted, openTransaction, twoTransactions } from "../transaction/check-transaction.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { exceptionList, stated } from "../stated-answer.ts";
 import type { Statement } from "../statement.ts";
 import { gateOf, type EffectGate } from "./effect-gate.ts";
 import { signedDelay, type NewEffect } from "./effect.ts";
+import { markingAsDeclared } from "./relatives.ts";
 import { noteRequests } from "./requests.ts";
 
 /** A whole batch in one call, by `effect_pkey`. A function for the same reasons as the claim. */
@@ -50,7 +51,7 @@ const sendingOne = stated(
 export async function inCallersTransaction<Result>(
   tx: unknown,
   { caller, effects }: { readonly caller: string; readonly effects: readonly Parameters<EffectGate>[0][] },
-  work: (transaction: UserTransaction, proof: string | undefined) => Promise<Result>,
+  work: (transaction: UserTransaction, proof: string) => Promise<Result>,
 ): Promise<Result | undefined> {
   const transaction = userTransaction(tx, caller);
   if (effects.length === 0) return undefined;
@@ -61,7 +62,7 @@ export async function inCallersTransaction<Result>(
     return gate === undefined ? await work(transaction, proof) : undefined;
   } catch (error) {
     // The functions refuse before they write.
-    if (hasCode(error, "25P01")) throw notATransaction(caller, "Two statements ran in two transactions.");
+    if (hasCode(error, "25P01")) throw twoTransactions(caller);
     if (hasCode(error, "25P02")) throw aborted(caller);
     throw error;
   }
@@ -77,14 +78,16 @@ export async function sendEffects(
   effects: readonly NewEffect[],
 ): Promise<ReadonlyMap<string, string>> {
   const { text, values } = await sendStatement(store, proof, effects, false);
-  const { rows } = await tx.query(text, values);
+  // Otherwise a tenant's effect with the same id would count as this effect.
+  const isDeclared = effects.some(({ tenant }) => tenant === "");
+  const { rows } = await tx.query(isDeclared ? `${text} where ${markingAsDeclared}` : text, values);
   noteRequests(store.schema, effects);
   const known = exceptionList<[digest: string, fingerprint: string | null]>(sending.exceptions(rows, values));
   return new Map(known.map(([digest, fingerprint]) => [digest, fingerprint ?? ""]));
 }
 
 /**
- * `proof`: what `transaction_timestamp()` was in the transaction; `undefined` if it is known to be open. `strict`: an effect
+ * `proof`: what `transaction_timestamp()` was in the transaction; `undefined` if the transaction is the inbox's own. `strict`: an effect
  * with another payload under the same id fails the statement, and with it the transaction.
  */
 export async function sendStatement(

@@ -1,5 +1,6 @@
 import { numberArray, textArray } from "../array.ts";
 import type { Connection } from "../connection.ts";
+import { startInSeconds } from "../transaction/check-transaction.ts";
 
 /** What versions belong to: a product, an order. Two tenants may use the same name. */
 export interface Entity {
@@ -16,6 +17,7 @@ const moveSql = `
 insert into inbox.entity as e (consumer, tenant, entity, version)
 select $1::text, given.tenant, given.entity, given.version
   from unnest($2::text::text[], $3::text::text[], $4::text::bigint[]) as given (tenant, entity, version)
+ where $5::text is null or ${startInSeconds} = $5::text
 on conflict (consumer, tenant, entity) do update set version = excluded.version
    where e.version is null or e.version < excluded.version
 returning 1`;
@@ -39,17 +41,19 @@ export async function lockEntities(
 
 /**
  * Moves the versions of locked entities forward, no two alike, and resolves with a row for each that moved. Need not be awaited: if it
- * fails, nothing commits.
+ * fails, nothing commits. With a `proof`, nothing moves outside its transaction.
  */
 export const moveEntities = (
   connection: Connection,
   consumer: string,
   moves: readonly (Entity & { readonly version: bigint })[],
+  proof?: string,
 ): Promise<readonly unknown[]> =>
   connection.rows(moveSql, [
     consumer,
     ...arraysOf(moves),
     numberArray(moves.map(({ version }) => String(version))),
+    proof ?? null,
   ]);
 
 const arraysOf = (entities: readonly Entity[]): readonly string[] => [

@@ -1,20 +1,27 @@
 import { hasCode, InboxError } from "../../errors.ts";
 import type { UserTransaction } from "../drivers/user-transaction.ts";
 
+/** The proof that the functions of the outbox expect. */
+const startAsText = "transaction_timestamp()::text";
+/** A proof that still holds after the caller's work has changed the time zone. */
+export const startInSeconds = "extract(epoch from transaction_timestamp())::text";
+
 /**
- * Checks that a transaction is open before anything is written in it. If the driver knows, it resolves with
- * `undefined`. Otherwise it resolves with the `transaction_timestamp()` of a first statement. The next
- * statement must see the same time, which only happens inside one transaction. Throws `not-a-transaction`.
- * `caller`: the function that needs the transaction.
+ * Checks that a transaction is open, and resolves with its proof: its `transaction_timestamp()`. Each statement that writes must see the
+ * same time, which only happens inside one transaction. What the driver says is not enough, because another branch of the caller may have
+ * queued a ROLLBACK. Throws `not-a-transaction`. `caller`: the function that needs the transaction.
  */
-export async function openTransaction(tx: UserTransaction, caller: string): Promise<string | undefined> {
+export async function openTransaction(
+  tx: UserTransaction,
+  caller: string,
+  proof = startAsText,
+): Promise<string> {
   const status = tx.status?.() ?? "unknown";
   if (status === "idle") throw notATransaction(caller, "The connection has no transaction open.");
   if (status === "failed") throw aborted(caller);
   if (status === "lost") throw notATransaction(caller, "The connection is lost.");
-  if (status === "open") return undefined;
   try {
-    const { rows } = await tx.query<{ now: string }>("select transaction_timestamp()::text as now");
+    const { rows } = await tx.query<{ now: string }>(`select ${proof} as now`);
     return rows[0]?.now ?? "";
   } catch (error) {
     // Some drivers hear of the abort only after they have passed on the error that caused it.
@@ -22,6 +29,9 @@ export async function openTransaction(tx: UserTransaction, caller: string): Prom
     throw error;
   }
 }
+
+export const twoTransactions = (caller: string): InboxError =>
+  notATransaction(caller, "Two statements ran in two transactions.");
 
 export const aborted = (caller: string): InboxError =>
   notATransaction(caller, "The transaction is already aborted by an earlier error.");

@@ -17,7 +17,7 @@ import {
 import { lockEntities, moveEntities } from "../ledger/entities.ts";
 import { findKnown } from "../ledger/find-known.ts";
 import type { ClaimTransaction } from "./lane-transaction.ts";
-import { aborted, notATransaction, openTransaction } from "./check-transaction.ts";
+import { aborted, openTransaction, startInSeconds, twoTransactions } from "./check-transaction.ts";
 import { returnRoleSql, roleColumn, roleIn, takeRoleSql } from "./own-role.ts";
 import { findResults, keepResults } from "../ledger/results.ts";
 import { readPauseIn, type PauseSeen } from "../queue/pauses.ts";
@@ -47,8 +47,8 @@ export interface JoinedTransaction extends ClaimTransaction {
 
 /**
  * The claim inside a transaction that someone else opened. That it is one is proved, not believed: two statements have the
- * same transaction_timestamp() only inside one transaction. So a pool, or a client outside a transaction, is refused before
- * anything is written.
+ * same transaction_timestamp() only inside one transaction. So a pool, a client outside a transaction, or one that has rolled
+ * back meanwhile, is refused before anything is written.
  */
 export function joinedTransaction(
   store: StoreFacts,
@@ -59,6 +59,7 @@ export function joinedTransaction(
   const own = connectionOver(store, (text, values) => tx.query(text, values));
   /** The role before the caller's work. */
   let role: string | undefined;
+  let proof: string | undefined;
   const currentRole = async (): Promise<string | undefined> =>
     roleIn((await tx.query(`select ${roleColumn}`)).rows);
 
@@ -77,7 +78,12 @@ export function joinedTransaction(
 
   async function first(statement: Statement): Promise<Claimed> {
     try {
-      const { rows } = await tx.query(statement.text, statement.values);
+      const values = [...statement.values!, proof];
+      const { rows } = await tx.query(
+        `${statement.text} where ${startInSeconds} = $${values.length}::text`,
+        values,
+      );
+      if (rows.length === 0) throw twoTransactions(caller);
       role = roleIn(rows);
       return claimedFrom(statement, rows);
     } catch (error) {
@@ -89,12 +95,7 @@ export function joinedTransaction(
 
   return {
     async prove() {
-      const before = await openTransaction(tx, caller);
-      if (before === undefined) return;
-      const after = await openTransaction(tx, caller);
-      if (after !== undefined && (before === "" || before !== after)) {
-        throw notATransaction(caller, "Two statements ran in two transactions.");
-      }
+      proof = await openTransaction(tx, caller, startInSeconds);
     },
     async rememberRole() {
       role ??= await currentRole();
@@ -119,7 +120,7 @@ export function joinedTransaction(
     forgetApplied: (messages) => forgetApplied(own, messages),
     lockEntities: (entities) => lockEntities(own, name.consumer, claimLockTimeoutMs, entities),
     async moveEntities(moves) {
-      const moved = await inOwnRole(() => moveEntities(own, name.consumer, moves));
+      const moved = await inOwnRole(() => moveEntities(own, name.consumer, moves, proof));
       if (moved.length < moves.length) throw new InboxError("busy", overtaken);
     },
     keepResults: (results) => inOwnRole(() => keepResults(own, name.consumer, results)),
@@ -133,5 +134,5 @@ export function joinedTransaction(
 
 // The lock on an entity does not keep two calls in one transaction apart.
 const overtaken =
-  "Another call in this transaction has applied the same or a newer version in the meantime. Roll back, and await each call before " +
-  "the next.";
+  "The transaction has ended, or another call in it has applied the same or a newer version in the meantime. Roll back, and await each " +
+  "call before the next.";
