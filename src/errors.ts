@@ -8,7 +8,7 @@ const retryable = {
   "floating-query":
     "A handler ended while one of its queries was still running, so it was rolled back. Await every query.",
   "dropped-work":
-    "A handler of a declared consumer built a statement, quarantine(…) or retryIn(…), and neither ran nor returned it. Or it returned an error, a function or plain SQL. The handler was rolled back. The message says what to change.",
+    "A handler of a declared consumer built a statement, a write of its ORM, quarantine(…) or retryIn(…), and neither ran nor returned it. Or it returned an error, a function or plain SQL. The handler was rolled back. The message says what to change.",
   "swallowed-error":
     "A handler caught the error of a query and went on, but PostgreSQL had already aborted the transaction. Let the error through, or use a savepoint.",
   "unexpected-row-count":

@@ -1,7 +1,8 @@
+import type { DbCall } from "./db-call.ts";
 import { followCalls } from "./follow-calls.ts";
 import { callingHandler, outsideHandlers, type HandlerWatch } from "./handler-scope.ts";
 import { callNesting, nestingMethods } from "./nesting.ts";
-import { textOf, type Connecting, type OrmKind, type Sender } from "./orm-kind.ts";
+import { hasMethods, textOf, type Connecting, type OrmKind, type Sender } from "./orm-kind.ts";
 import { onlyReads } from "./only-reads.ts";
 import { nestPrisma } from "./prisma/prisma-nesting.ts";
 
@@ -60,22 +61,30 @@ export const noticing = (db: object, tx: HandlerWatch): object =>
     get(target, name) {
       tx.touches();
       const value: unknown = Reflect.get(target, name, target);
+      if (isPrismaModel(value)) return noticing(value, tx);
       if (typeof value !== "function" || name === "constructor") return value;
       // Kysely's methods need the real object. Unlike `bind`, a proxy keeps the members of a function, such as those of `db.fn`.
       return new Proxy(value, {
         apply(method, _this, args): unknown {
           const call = (given: unknown[]): unknown => Reflect.apply(method, target, given);
-          if (!nestingMethods.has(name)) return call(args);
+          if (!nestingMethods.has(name)) return noted(tx, { method: name, args }, call);
           const inner = (given: object): object => noticing(given, tx);
           return name === "$transaction" ? nestPrisma(call, args, inner) : callNesting(call, args, { inner });
         },
       });
     },
-    apply(target, _this, args) {
-      tx.touches();
-      return Reflect.apply<unknown, unknown[], unknown>(target as () => unknown, undefined, args);
-    },
+    apply: (target, _this, args) =>
+      noted(tx, { args }, (given) => Reflect.apply(target as () => unknown, undefined, given)),
   });
+
+/** Tells of a call before it is made, because it may send its statement at once. */
+function noted(tx: HandlerWatch, call: DbCall, make: (args: unknown[]) => unknown): unknown {
+  tx.touches(call);
+  return (call.result = make(call.args));
+}
+
+const isPrismaModel = (value: unknown): value is object =>
+  typeof value === "object" && value !== null && hasMethods(value, "findUnique", "upsert");
 
 /** The connections that an ORM uses for a transaction of the inbox, each with that ORM. Several ORMs may share a pool. */
 const inTransaction = new WeakMap<object, { readonly orm: object }>();

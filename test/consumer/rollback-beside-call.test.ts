@@ -36,7 +36,8 @@ const moments = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9];
 test("no effect is stored, cancelled or replaced after another branch has rolled back", async (t) => {
   const { pool, outbox, besideFailure } = await desk(t);
   await inTransaction(pool, (tx) => outbox.send(tx, mail("kept")));
-  const waiting = async () => (await pool.query("select message_id, state, payload from inbox.waiting")).rows;
+  const waiting = async () =>
+    (await pool.query<object>("select message_id, state, payload from inbox.waiting")).rows;
   const before = await waiting();
   const calls = [
     (tx: pg.ClientBase) => outbox.send(tx, mail("a")),

@@ -198,11 +198,11 @@ for (const name of subjectNames) {
   });
 }
 
-test("a query that a handler forgets to await is logged", async (t) => {
+test("a read that a handler forgets to await is logged", async (t) => {
   const calls: Partial<Record<SubjectName, (db: never) => unknown>> = {
-    "Drizzle on pg": (db: NodePgDatabase) => void db.execute("select 1"),
-    Kysely: (db: KyselyTransaction<{ account: { id: string } }>) => void db.deleteFrom("account"),
-    Knex: (db: Knex.Transaction) => void db("account").delete(),
+    "Drizzle on pg": (db: NodePgDatabase) => void db.select(),
+    Kysely: (db: KyselyTransaction<{ account: { id: string } }>) => void db.selectFrom("account"),
+    Knex: (db: Knex.Transaction) => void db("account").select(),
     "Prisma 8": (db: Prisma8) => void rawRows(db, "select 1"),
     Prisma: (db: TestPrismaTransaction) => void db.$queryRawUnsafe("select 1"),
   };

@@ -1,4 +1,5 @@
 import { causes, codeOf, hasCode, ignore, InboxError } from "../../errors.ts";
+import { buildsWrite, type DbCall } from "../../orm/db-call.ts";
 import type { Answered, HandlerWatch } from "../../orm/handler-scope.ts";
 import { currentTask, isUndone, undoneError, type Task } from "../../orm/handler-task.ts";
 import { onlyReads } from "../../orm/only-reads.ts";
@@ -47,6 +48,8 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   #unsent: { readonly answer: WatchedAnswer<unknown>; readonly error: unknown }[] | undefined;
   #used = false;
   #touched = false;
+  /** The calls of its `db` that no statement has followed. */
+  #lastCalls: DbCall[] | undefined;
   #atOnce: boolean;
   #abandoned = false;
   #late = 0;
@@ -138,6 +141,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       throw (this.#fault ??= new InboxError("swallowed-error", noSavepoint));
     }
     this.texts.push(String(text));
+    this.#lastCalls = undefined;
     return use;
   }
 
@@ -178,8 +182,9 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return (this.#fault ??= new InboxError("invalid-handler", reason));
   }
 
-  touches(): void {
+  touches(call?: DbCall): void {
     this.#touched = true;
+    if (call !== undefined) (this.#lastCalls ??= []).push(call);
   }
 
   sends(text: string): Answered {
@@ -309,6 +314,11 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   /** Whether the handler called its `db`, as far as that is noticed. */
   get touched(): boolean {
     return this.#touched;
+  }
+
+  /** Whether the handler built a write with its `db`, and sent nothing afterwards. */
+  get hasUnsentWrite(): boolean {
+    return this.#lastCalls?.some(buildsWrite) === true;
   }
 
   /** Whether the handler ran a statement. */
