@@ -215,16 +215,22 @@ test("what commits late at an early place is found though the lane was looked at
   await handle(messages);
   done = leasesOf(messages);
 
-  const tooLate = await acceptSlowly("too-late");
+  const later = await acceptSlowly("later");
   for (let i = 4; i < 8; i++) await turn(`a${i}`, "3 s");
-  assert.ok((await from()) > 5, "it has had its time: the mark moves on");
-  await tooLate.query("commit");
+  await later.query("commit");
+  const found = (await take({ done })).messages;
+  assert.deepEqual(idsOf(found), ["later"], "the mark waits for it, however long it stays open");
+  await handle(found);
+  done = leasesOf(found);
+
+  await accept(store, name, lockTimeoutMs, keyed("a8"));
+  await rows("update slot set ready_from = (select max(position) + 1 from waiting)");
   await noted("0 s");
   assert.deepEqual((await take({ done })).messages, []);
   await rows("update slot set whole_at = whole_at - interval '1 minute'");
   assert.deepEqual(
     idsOf((await take()).messages),
-    ["too-late"],
+    ["a8"],
     "the look of each minute begins at the beginning",
   );
 });
