@@ -98,6 +98,16 @@ test("a call applies what is due, sends the effects that this requests, and says
   assert.ok(isAbout(second.nextDueInMs, 2 * hourMs), String(second.nextDueInMs));
 });
 
+test("another consumer's delayed effect for a destination of the same name is not due here", async (t) => {
+  const db = await testInbox(t);
+  const destinations = { email: () => sent() };
+  await request(db, "reminder", hourMs);
+  const other = await callOnce(db, { name: "other", destinations });
+  assert.equal(other.nextDueInMs, undefined);
+  const own = await callOnce(db, { destinations });
+  assert.ok(isAbout(own.nextDueInMs, hourMs), String(own.nextDueInMs));
+});
+
 test("one call applies a backlog with keys in order, over a pool of one connection", async (t) => {
   const db = await testInbox(t, {}, { max: 1 });
   await db.inbox.accept(many(300).map((one, i) => ({ ...one, key: `k${i % 7}` })));

@@ -29,8 +29,10 @@ select q.name as queue,
               or (select true from inbox.waiting w
                    where w.queue = q.queue and w.state = 'scheduled' and w.last_code = 'consumer-failing' order by w.source limit 1)
             then 0
-            when (select true from inbox.waiting w where w.queue = q.queue and w.state = 'scheduled' order by w.slot, w.due_at limit 1)
-              or (select true from inbox.parked_key k where k.queue = q.queue and k.due_at < 'infinity' order by k.slot, k.due_at limit 1)
+            when (select true from inbox.waiting w where w.queue = q.queue and w.state = 'scheduled' and w.slot between q.low and q.high
+                   order by w.slot, w.due_at limit 1)
+              or (select true from inbox.parked_key k where k.queue = q.queue and k.due_at < 'infinity' and k.slot between q.low and q.high
+                   order by k.slot, k.due_at limit 1)
             then (select greatest(0, extract(epoch from min(least(
                            (select min(w.due_at) from inbox.waiting w
                              where w.queue = s.queue and w.slot = s.slot and w.state = 'scheduled'),
