@@ -22,12 +22,14 @@ const patienceMs = 150;
 export class PollPace {
   readonly #store: StoreCore;
   readonly #limits: RelayLimits;
+  readonly #producer: string;
   readonly #wake = new Wake();
   readonly #riders = new Set<Rider>();
   #stirredAt = performance.now();
   #isQuiet = false;
 
-  constructor(store: StoreCore, limits: RelayLimits) {
+  constructor(store: StoreCore, limits: RelayLimits, producer = "") {
+    this.#producer = producer;
     this.#store = store;
     this.#limits = limits;
   }
@@ -54,7 +56,8 @@ export class PollPace {
     const { quietPollMs } = this.#limits;
     const [calmMs, endedAt] = [lookedAt - this.#stirredAt, performance.now()];
     this.#isQuiet = calmMs >= quietPollMs;
-    const leftMs = (this.#isQuiet ? nextBeat(lookedAt, quietPollMs) : lookedAt + calmMs) - endedAt;
+    const leftMs =
+      (this.#isQuiet ? nextBeat(this.#producer, lookedAt, quietPollMs) : lookedAt + calmMs) - endedAt;
     if (leftMs > leastMs) await this.#wake.wait(leftMs);
     const restMs = endedAt + leastMs - performance.now();
     if (restMs > 0) await sleep(restMs);

@@ -45,7 +45,7 @@ export function relayParts(
   const queues = names.map((name) => ownQueue(name, producer));
   const watch = new StoreWatch(store, log, names.map(destinationQueue));
   const alarm = onProblem && new Alarm({ store, onProblem, log });
-  const pace = new PollPace(store, limits);
+  const pace = new PollPace(store, limits, producer);
   // Shorter than the leases of slots: when the slots of a dead relay are free, the others know that it is dead.
   const lifeMs = Math.max(50, Math.floor(leaseMs / 3));
   const guard = new CrashGuard({

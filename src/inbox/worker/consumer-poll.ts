@@ -75,7 +75,10 @@ export class ConsumerPoll {
       }
       const dueInMs = await looking;
       const endedAt = performance.now();
-      const nextAt = Math.min(nextBeat(beganAt, everyMs), endedAt + (dueInMs || Infinity));
+      const nextAt = Math.min(
+        nextBeat(context.name.consumer, beganAt, everyMs),
+        endedAt + (dueInMs || Infinity),
+      );
       await this.#wake.wait(Math.max(0, Math.ceil(nextAt - endedAt)));
       const restLeftMs = endedAt + restMs - performance.now();
       if (!this.#isStopped && restLeftMs > 0) await sleep(restLeftMs);
