@@ -201,6 +201,26 @@ describe("a route destination", { concurrency: 4 }, () => {
       assert.deepEqual((await it.booked(4)).slice(2), ["remind: a", "remind: b"]);
     });
 
+  test("a payment passes a reminder that has waited behind a parked key, and whose route is then paused", async (t) => {
+    const it = await billing(t);
+    const part = { consumer: "shop", route: "remind" };
+    it.faults.set("1", "quarantine");
+    const [service] = await it.start();
+    await it.pay("payments", "1", "k");
+    await until(() => it.count("quarantine"));
+    await it.send({ id: "a", key: "k", json: {} });
+    await until(() => it.count("waiting where queue = 'shop' and state = 'behind'"));
+    await it.admin.pause(part, ann);
+    await until(async () => (await service!.health()).runs["remind"]?.paused);
+    it.faults.clear();
+    await it.retryAll();
+    await it.booked(1);
+    await it.pay("hook", "2", "k");
+    assert.deepEqual(await it.booked(2), ["paid: 1", "paid: 2"]);
+    await it.admin.resume(part, ann);
+    assert.equal((await it.booked(3))[2], "remind: a");
+  });
+
   test("after downtime, the effects of a key run in the order in which they fell due", async (t) => {
     const it = await billing(t);
     const effect = (id: string, delayMs: number) => ({

@@ -30,7 +30,8 @@ begin
   if head.state = 'behind' then
     -- Up to the first message of another source, which another worker may have to take.
     with turned as (
-      update inbox.waiting w set state = 'ready'
+      -- A message from a route destination only holds its key to wait in this line.
+      update inbox.waiting w set state = 'ready', holds_key = starts_with(w.queue, '>') or not starts_with(w.producer, '>')
        where w.state || '' = 'behind' and w.position = any (array(
          select next.position
            from (select l.position, bool_and(l.state in ('behind', 'ready') and l.source = head.source) over (order by l.position) as free
