@@ -5,6 +5,7 @@ import { defineConsumer, doctor, type Store } from "../../src/index.ts";
 import { identityDigest } from "../../src/message/identity.ts";
 import { accept } from "../../src/store/queue/accept.ts";
 import { readRouteNames } from "../../src/store/queue/route-names.ts";
+import { runningTakers } from "../../src/store/queue/unrouted.ts";
 import { books, quietly, shop } from "../consumer/support.ts";
 import { put, storedMessage } from "../operate/quarantine/support.ts";
 import { until } from "../support/wait.ts";
@@ -58,6 +59,19 @@ for (const source of ["rabbitmq:refunds", "", `kafka:"a",${"b".repeat(240)}`])
       assert.equal(await findingOf(store), undefined);
     });
 
+test("a module's missing name is found while a process without routes still takes it", async (t) => {
+  const { store, pool, declare } = await leftBehind(t, "http:stripe", "waiting");
+  const old = declare(["http:stripe"]);
+  await pool.query("update inbox.waiting set state = 'scheduled', due_at = now() + interval '1 hour'");
+  await old.start(quietly);
+  await until(async () => (await readRouteNames(store)).all.some(({ source }) => source === "http:stripe"));
+  await until(async () => (await runningTakers(store)).has("shop"));
+  const next = await declare().store();
+  assert.equal(await findingOf(next), undefined, "Another module of this consumer has the route.");
+  await pool.query("delete from inbox.declared_route");
+  assert.deepEqual(formerNamesIn((await findingOf(next))!.fix), ["http:stripe"]);
+});
+
 for (const [place, code] of [
   ["waiting", "consumer-stopped"],
   ["in quarantine", "quarantine-open"],
@@ -68,13 +82,15 @@ for (const [place, code] of [
     assert.deepEqual(formerNamesIn((await findingOf(store, code))!.fix), ["rabbitmq:refunds"]);
   });
 
-test("a name is not reported while a process of the previous release takes it", async (t) => {
-  const { pool, declare } = await leftBehind(t, "process", "in quarantine");
+test("without a module, a name is not reported while a process of the previous release takes it", async (t) => {
+  const { pool, store } = await leftBehind(t, "process", "in quarantine");
   await pool.query(
     "insert into inbox.worker (id, queue, lease_until, report) values (gen_random_uuid(), 'shop', now() + interval '1 hour', $1)",
     [{ owns: [], takes: "all" }],
   );
-  const store = await declare().store();
+  await pool.query(
+    "insert into inbox.declared_route (consumer, source, route) values ('shop', 'refunds', 'refunds')",
+  );
   assert.equal(await findingOf(store), undefined);
   await pool.query("update inbox.worker set closed_at = now()");
   assert.deepEqual(formerNamesIn((await findingOf(store))!.fix), ["process"]);

@@ -24,12 +24,16 @@ const behindSql = `
 select distinct w.source as name
   from (select w.source from inbox.waiting w where w.queue = $1::text and w.state = 'behind' limit ${mostRead}) w`;
 
-/** Lists the stray names of the consumers among these queues. A running process of an earlier release may take names that no route has. */
+/**
+ * Lists the stray names of the consumers among these queues. A running process of an earlier release may take names that no route has.
+ * Those count for the consumer of a module, which is about to replace that process.
+ */
 export async function listStrays(
   store: StoreCore,
   queues: readonly QueueStatus[],
 ): Promise<readonly Stray[]> {
   const routes = await readRouteNames(store);
+  const reported = await readRouteNames({ ...store, routes: undefined });
   const takers = await runningTakers(store);
   const found: Stray[] = [];
   for (const { consumer, ready, scheduled, behind, quarantined } of queues) {
@@ -43,7 +47,9 @@ export async function listStrays(
     const inQuarantine = quarantined > 0 ? await quarantinedSources(store, consumer) : [];
     const areRoutesKnown = routes.all.some((route) => route.consumer === consumer);
     for (const source of [...new Set([...waiting, ...inQuarantine])].sort()) {
-      const isTaken = takers.get(consumer)?.some((taker) => isTakenBy(taker, source));
+      const staysTaken =
+        store.routes?.[0]?.consumer !== consumer || reported.of({ consumer, source }) !== undefined;
+      const isTaken = staysTaken && takers.get(consumer)?.some((taker) => isTakenBy(taker, source));
       if (isTaken === true || routes.of({ consumer, source }) !== undefined) continue;
       const [isWaiting, isQuarantined] = [waiting.includes(source), inQuarantine.includes(source)];
       found.push({ consumer, source, isWaiting, isQuarantined, areRoutesKnown });
