@@ -30,6 +30,8 @@ export async function search(visit: Visit): Promise<Page | string> {
   const decided = entry?.status === "open" ? undefined : entry?.status;
   const all: readonly Found[] =
     entry === undefined ? found : [...found, { ...entry, id: undefined, entry: text }];
+  const ofDigest = all.length === 0 && (await effectSentAs(store, { id: `sha256-${text}` }));
+  if (ofDigest) return messagePath(visit, ofDigest);
   const places = all.map((one) => {
     const isNamed = one.id !== undefined && one.producer !== undefined;
     const to = isNamed ? messagePath(visit, one) : link(visit, `entry/${one.entry}`);

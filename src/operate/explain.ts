@@ -157,6 +157,8 @@ export async function explain(
   const names = exact
     ? [{ ...request, producer, tenant }]
     : await (redaction === undefined ? findNames : allNames)(store, id, request);
+  const ofDigest = names.length === 0 && (await effectSentAs(store, { ...request, id: `sha256-${id}` }));
+  if (ofDigest) return explain(store, ofDigest, redaction);
   const all = await explainNamed(store, names, redaction);
   if (redaction === undefined) return all;
   if (exact && request.consumer !== undefined && all[0]?.state === "unknown") {

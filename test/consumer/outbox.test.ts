@@ -121,6 +121,20 @@ for (const way of ["start", "runDue"] as const)
     );
   });
 
+test("an effect is explained by the digest that its destination has seen", async (t) => {
+  const { pool, options, closing } = await shop(t);
+  const digests: string[] = [];
+  const deliver = ({ digest }: { digest: string }) => (digests.push(digest), sent());
+  const api = closing(defineConsumer({ ...options, destinations: { email: { ...email, deliver } } }));
+  await committed(pool, (tx) => api.outbox.send(tx, mail("a")));
+  await api.runDue(patiently);
+  const found = await createAdmin({ store: await api.store() }).explain({ id: digests[0]! });
+  assert.deepEqual(
+    found.map(({ destination, id }) => [destination, id]),
+    [["email", "a"]],
+  );
+});
+
 test("it shares its ids with the consumer's handlers and its former name, and not with a tenant", async (t) => {
   const { pool, store, options, closing } = await shop(t);
   const handler: MessageHandler = (_, { outbox }) => void outbox.send(mail("a"));
