@@ -54,6 +54,10 @@ function summaryOf(report: ReconcileReport): readonly string[] {
     `${printable(consumer)} compared with ${printable(sentBy)}, ${span}, by ${payloads ? "id and payload" : "id"}`,
     `${sent} sent, ${applied} of them applied; ${found}`,
   ];
+  if (sent > 0 && differences.missing === sent)
+    lines.push(
+      "None of these ids is known. If your messages have tenants, give each row its tenant, or pass --tenant",
+    );
   if (report.ignored !== undefined)
     lines.push(`${report.ignored} of the applied ones came, but no handler took them`);
   if (repeated > 0) lines.push(`${counted(repeated, "copy", "copies")} in the list`);

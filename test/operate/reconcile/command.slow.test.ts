@@ -19,6 +19,7 @@ test("inbox reconcile says whose message is missing", async (t) => {
   const args = ["--consumer", "accounting", "--producer", "payments", "--schema", schema, "--file", file];
   const { stdout } = await runHere(["reconcile", ...args], { env: { DATABASE_URL: url } });
   for (const tenant of ["acme", "bolt"]) assert.match(stdout, new RegExp(`missing +│ ${tenant} +│ payments`));
+  assert.match(stdout, /None of these ids is known/);
 });
 
 test("inbox reconcile tells what is missing and extra, for people and as JSON, and ends with 3", async (t) => {
@@ -44,6 +45,7 @@ test("inbox reconcile tells what is missing and extra, for people and as JSON, a
   assert.equal(table.code, 3, table.stderr);
   assert.match(table.stdout, /missing.*lost/);
   assert.match(table.stdout, /2 sent, 1 of them applied; 1 missing, 1 extra/);
+  assert.doesNotMatch(table.stdout, /None of these/);
   assert.ok(!table.stdout.includes("\u001b[2J"), "an id moves no cursor");
 
   const { code, stdout } = await runHere([...args, "--json", "--since", hoursAgo(3).toISOString()], { env });
