@@ -69,7 +69,10 @@ function checkNumbers<Kind extends Answer>(answer: Kind): Kind {
  * @remarks
  * A rejected promise is a failed attempt. After a response with an error status, the effect is sent again. With 404, 409
  * or 410 it goes to quarantine instead, because your function may have meant "done before". So does a result such as
- * `{ data: null, error }` or `{ success: false, errors }`. If that is a success for you, return `sent()` without it.
+ * `{ data: null, error }` or `{ success: false, errors }`, and a response with such a body. If that is a success for you, return `sent()` without it.
+ *
+ * The relay reads the body of a `Response` if its content type is JSON, it has at most 16 KiB, and you have not read it. Of a response
+ * that includes its request, as that of axios does, only the body is stored.
  */
 export function sent(result?: unknown, status?: number): Sent {
   // It may reject before the relay gets this answer.

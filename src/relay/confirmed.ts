@@ -1,8 +1,10 @@
 import { ignore } from "../errors.ts";
+import { parseEffectJson } from "../message/large-integers.ts";
 import { property } from "../message/property.ts";
 import { isError } from "../util/is-error.ts";
 import { isThenable } from "../util/is-thenable.ts";
 import { again, doubtful, freeingKey, isAnswer, isSent, unproven, type Answer } from "./answer.ts";
+import { readBody, statusOf } from "./client-response.ts";
 import { answerOfError } from "./failure.ts";
 
 /** A program may mean one of these as "it was done before", so the effect is not sent again. */
@@ -24,8 +26,11 @@ const onPurpose = "If that status means success, return sent() without the respo
 const reportedFailure =
   "The function returned sent(result), but the result reports an error. Throw that error. If it means success, return sent() without the result.";
 
-/** Looks into the result of `sent(result)`. Waits for a call that is still running, and does not take a failed response or a reported error for success. */
-export async function confirmed(answer: Answer): Promise<Answer> {
+/**
+ * Looks into the result of `sent(result)`. Waits for a call that is still running, and does not take a failed response or a reported error for success.
+ * `bodyUntil` comes from `bodyDeadline`.
+ */
+export async function confirmed(answer: Answer, bodyUntil: number): Promise<Answer> {
   if (!isSent(answer) || answer.result === undefined) return answer;
   let result: unknown = answer.result;
   try {
@@ -34,18 +39,29 @@ export async function confirmed(answer: Answer): Promise<Answer> {
   } catch (error) {
     return answerOfError(error);
   }
-  if (isAnswer(result)) return confirmed(result);
+  if (isAnswer(result)) return confirmed(result, bodyUntil);
   const isFulfilled = (one: unknown): boolean => property(one, "status") === "fulfilled";
   const parts = [result].flat().map((one) => (isFulfilled(one) ? property(one, "value") : one));
   const failed = parts.find((one) => failedStatusOf(one) !== undefined);
-  if (failed === undefined && parts.some(reportsFailure)) return freeingKey(doubtful(reportedFailure));
-  if (failed === undefined) return result === answer.result ? answer : { ...answer, result };
+  if (failed === undefined) {
+    const responses = parts.filter((one): one is object => statusOf(one) !== undefined);
+    const bodies = await Promise.all(responses.map((one) => readBody(one, bodyUntil)));
+    if (parts.some(reportsFailure) || bodies.some(bodyReportsFailure))
+      return freeingKey(doubtful(reportedFailure));
+    return result === answer.result ? answer : { ...answer, result };
+  }
   if (failed instanceof Response) void failed.body?.cancel().catch(ignore);
   const status = failedStatusOf(failed)!;
   const text = `The function returned sent(response), but the response has the status ${status}. ${onPurpose}`;
   if (mayMeanDone.includes(status)) return freeingKey({ ...doubtful(text), status });
   return unproven(again(new Error(text), { status }));
 }
+
+/** Whether the body of a response reports a failure. It is parsed, or it is a text that may be JSON. */
+export const bodyReportsFailure = (body: unknown): boolean =>
+  [typeof body === "string" && /^\s*[[{]/.test(body) ? parseEffectJson(body.trim()) : body]
+    .flat()
+    .some(reportsFailure);
 
 /** Whether a client has reported a failure without throwing: its result says that it has failed, or has an error and no data. */
 function reportsFailure(value: unknown): boolean {
@@ -62,10 +78,8 @@ function reportsFailure(value: unknown): boolean {
 const hasAny = (value: unknown): boolean =>
   Object.values(typeof value === "object" ? (value ?? {}) : [value]).some((part) => (part ?? null) !== null);
 
-/** The status of a failed response of `fetch`, of `node:http`, or of a client such as axios, got or undici. */
+/** The status of a failed response. */
 function failedStatusOf(value: unknown): number | undefined {
-  if (typeof value !== "object" || value === null || !("headers" in value)) return undefined;
-  const { status, statusCode } = value as { readonly status?: unknown; readonly statusCode?: unknown };
-  const code = Number([status, statusCode].find(Number.isInteger));
+  const code = statusOf(value) ?? 0;
   return code >= 400 && code <= 599 ? code : undefined;
 }

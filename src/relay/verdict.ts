@@ -15,6 +15,7 @@ import {
   refused,
   type Answer,
 } from "./answer.ts";
+import { bodyOf, hasRequest } from "./client-response.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 
 /** How a call went. */
@@ -143,10 +144,15 @@ export function undecipherable(taken: TakenMessage, error: Error, settings: Dest
   return verdictOf(taken, { answer, tookMs: 0, counts: false }, settings);
 }
 
-/** A result can be any value. What cannot be written as JSON is not kept. */
+/** A result can be any value. What cannot be written as JSON is not kept, and neither is the request of a response. */
 function resultText(result: unknown): string | undefined {
   if (result === undefined || typeof result === "string") return result;
   return unlessThrown(() =>
-    JSON.stringify(result, (_key, part: unknown) => (typeof part === "bigint" ? `${part}` : part)),
+    JSON.stringify(result, function (this: Record<string, unknown>, key, part: unknown) {
+      // `part` is the result of `toJSON`, which may no longer look like a response.
+      const given = this[key];
+      if (hasRequest(given)) return bodyOf(given);
+      return typeof part === "bigint" ? `${part}` : part;
+    }),
   );
 }

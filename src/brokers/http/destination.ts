@@ -2,6 +2,8 @@ import { InboxError, invalidOption } from "../../errors.ts";
 import { addsHeaders, lostCredential } from "../../message/credential-headers.ts";
 import { ownHidden, type Hidden } from "../../message/hidden.ts";
 import { again, isAnswer, isRefused, isSent, refused, type Answer } from "../../relay/answer.ts";
+import { bodyDeadline } from "../../relay/client-response.ts";
+import { bodyReportsFailure } from "../../relay/confirmed.ts";
 import { defaultTimeoutMs } from "../../relay/destination-settings.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
@@ -9,7 +11,7 @@ import { asOverLimit, sendFitting, traceLength } from "../../relay/fit-trace.ts"
 import { withShortPause } from "../../relay/recipients.ts";
 import { lookUp, recipientByUrl } from "./look-up.ts";
 import { PrivateAddressError } from "./private-address.ts";
-import { readStatus } from "./read-status.ts";
+import { readFailedBody, readStatus } from "./read-status.ts";
 import { keyReader, requestHeaders, signatureHeaders } from "./request-headers.ts";
 import {
   httpClient,
@@ -98,10 +100,11 @@ export interface HttpDestinationOptions extends DeliveryOptions {
    */
   readonly tls?: HttpClientOptions["tls"];
   /**
-   * Interprets a response. If it returns `undefined`, the built-in rules apply. To accept a 404 or 410, return `sent()`.
+   * Interprets a response. If it returns `undefined`, the built-in rules apply. To accept a 404, a 410 or a body that reports an error, return `sent()`.
    *
    * @remarks
-   * Without it, a 2xx counts as sent even if its body is still open at the timeout. Secrets of the request are masked in what it returns or throws.
+   * Without it, a 2xx counts as sent whatever its body says if that has over 16 KiB, or is still open at the timeout.
+   * Secrets of the request are masked in what it returns or throws.
    */
   readonly judge?: ((answer: HttpAnswer, effect: Effect) => Answer | undefined) | undefined;
 }
@@ -150,7 +153,7 @@ export const httpRules: OptionRules<Omit<HttpDestinationOptions, "url" | "secret
 
 /**
  * Sends each effect with one HTTP request. The effect's id is in the headers `Idempotency-Key`, `ce-id` (unless `plain`) and, if requests are
- * signed, `webhook-id`. A status of 2xx confirms it. Throws `invalid-option`.
+ * signed, `webhook-id`. A status of 2xx confirms it, unless its JSON body reports a failure. Throws `invalid-option`.
  */
 export function httpDestination(options: HttpDestinationOptions): Destination {
   checkOptions("httpDestination: ", options, { ...httpRules, url: anything, secret: anything });
@@ -236,10 +239,15 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
       } catch (error) {
         throw withoutEcho({ error }, ofError).error;
       }
-      const echo = { ...ofError, isResult: isAnswer(judged) ? isSent(judged) : answer.status < 300 };
+      const hasFailedBody = preset === undefined && answer.status < 300 && bodyReportsFailure(answer.body);
+      const read = preset?.read ?? (hasFailedBody ? readFailedBody : readStatus);
+      const echo = {
+        ...ofError,
+        isResult: isAnswer(judged) ? isSent(judged) : answer.status < 300 && !hasFailedBody,
+      };
       const verdict = isAnswer(judged)
         ? withoutEcho(judged, echo)
-        : (judged ?? (preset?.read ?? readStatus)(withoutEcho(answer, echo), now()));
+        : (judged ?? read(withoutEcho(answer, echo), now()));
       // A preset retries what would otherwise be refused.
       if (isRefused(judged ?? readStatus(answer, now())) && mayBeAboutHeaders(answer, effect))
         return asOverLimit(verdict);
@@ -262,8 +270,8 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
     timeoutMs,
     recipientOf: options.recipientOf ?? (typeof url === "function" ? recipientByUrl(url) : undefined),
     async deliver(effect, { signal, [ownHidden]: hidden }: { signal: AbortSignal; [ownHidden]?: Hidden }) {
-      // Just before the relay's timeout. A judge needs the whole body.
-      const bodyUntil = judge ? Infinity : performance.now() + Math.max(0.9 * callMs, callMs - 100);
+      // A judge needs the whole body.
+      const bodyUntil = judge ? Infinity : bodyDeadline(callMs);
       const target = fixedTarget ?? (await lookUp(() => targetOf(effect), lookupMs, lookupName));
       return isAnswer(target)
         ? target

@@ -1,4 +1,4 @@
-import { again, refused, sent, unproven, type Answer } from "../../relay/answer.ts";
+import { again, doubtful, freeingKey, refused, sent, unproven, type Answer } from "../../relay/answer.ts";
 import type { HttpAnswer } from "./send-request.ts";
 
 const longestPauseMs = 86_400_000;
@@ -25,6 +25,12 @@ export function readStatus({ status, headers, body }: HttpAnswer, nowMs: number)
   // After 303 or 500 the work may be done, and 409 may mean that an earlier attempt is still running.
   if (status < 400 || status >= 500 || status === 409) return unproven(again(error, how));
   return refused(error, status);
+}
+
+/** For a 2xx whose body reports a failure. That may also mean "done before", so the effect is not sent again. */
+export function readFailedBody({ status, body }: HttpAnswer): Answer {
+  const text = `The response reports an error. If it means success, return sent() from judge. HTTP ${status}: ${body.slice(0, 500)}`;
+  return freeingKey({ ...doubtful(text), status });
 }
 
 /** Reads `Retry-After`, which is a number of seconds or a date. `undefined` if it asks for no wait, so that the usual delays apply. */

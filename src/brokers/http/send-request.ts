@@ -2,6 +2,7 @@ import dns from "node:dns";
 import type { IncomingMessage } from "node:http";
 import type { RequestOptions } from "node:https";
 import { isIP } from "node:net";
+import { readBeginning } from "../../util/read-beginning.ts";
 import { inTurn } from "./in-turn.ts";
 import { isPrivateAddress, PrivateAddressError, publicLookup } from "./private-address.ts";
 
@@ -52,8 +53,6 @@ export interface HttpClientOptions {
   /** Certificates and keys for TLS: `ca`, `cert`, `key`, … */
   readonly tls: Pick<RequestOptions, "ca" | "cert" | "key" | "passphrase" | "pfx"> | undefined;
 }
-
-const keptBytes = 16_384;
 
 export function httpClient({ connections, hasManyHosts, tls }: HttpClientOptions): HttpClient {
   const [http, https] = [process.getBuiltinModule("node:http"), process.getBuiltinModule("node:https")];
@@ -125,21 +124,4 @@ export function httpClient({ connections, hasManyHosts, tls }: HttpClientOptions
       }
     },
   };
-}
-
-async function readBeginning(response: IncomingMessage, needsBody: boolean): Promise<string> {
-  const parts: Buffer[] = [];
-  let size = 0;
-  try {
-    for await (const part of response as AsyncIterable<Buffer>) {
-      parts.push(part);
-      size += part.length;
-      // This closes the connection, which is cheaper than reading a long body.
-      if (size > keptBytes) break;
-    }
-  } catch (error) {
-    // Otherwise the status counts, even if the body breaks off.
-    if (needsBody) throw error;
-  }
-  return Buffer.concat(parts).subarray(0, keptBytes).toString("utf8");
 }
