@@ -13,7 +13,7 @@ export const credentialHeaders: readonly string[] = [
 
 // PostgreSQL reads these two patterns too.
 const secretWords =
-  "token|secret|passw(or)?d|credential|jwt|(api|access|auth|functions|subscription)[-_]?key";
+  "token|secret|passw(or)?d|credential|jwt|(api|access|auth|functions|subscription|webhook|client|app|private)[-_]?key";
 const secretEndings = "auth|authentication|authorization|cookie|bypass|verif-hash";
 const secretName = new RegExp(`${secretWords}|(${secretEndings})$`, "i");
 

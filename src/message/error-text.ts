@@ -1,4 +1,5 @@
 import { causes, codeOf, InboxError } from "../errors.ts";
+import { isSecretHeader } from "./credential-headers.ts";
 import { failedQuery, withoutCopiedValues, withoutOrmValues } from "./orm-text.ts";
 import { printable } from "../util/show-value.ts";
 import { withoutCredentials } from "../util/url-credentials.ts";
@@ -13,9 +14,15 @@ const withoutPayload = (text: string): string =>
     ? text.slice(0, 16_384).replace(quotedJson, "The text is not valid JSON")
     : text;
 
+// A value ends at `?`, so that the query of a URL inside a parameter is searched too.
+const withoutSecretParameters = (text: string): string =>
+  text.replace(/([?&][\w.%[\]-]+=)[^\s&?#"'<>)]+/g, (pair, start: string) =>
+    isSecretHeader(start.slice(1, -1)) ? `${start}***` : pair,
+  );
+
 /** Hides credentials in URLs, payloads that JSON.parse quotes, and values that Drizzle and Prisma quote. */
 export const withoutSecrets = (text: string): string =>
-  withoutCredentials(withoutPayload(withoutCopiedValues(text)));
+  withoutSecretParameters(withoutCredentials(withoutPayload(withoutCopiedValues(text))));
 
 /** Stands between a cause and the error that wraps it. */
 export const whichCaused = "; which caused ";

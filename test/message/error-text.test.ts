@@ -67,6 +67,23 @@ test("user, password and token of a URL are hidden, and nothing else", () => {
   for (const [text, expected] of table) assert.equal(withoutCredentials(text), expected);
 });
 
+test("the secret parameters of a URL are hidden in an error, and the others stay", () => {
+  const table: readonly (readonly [string, string])[] = [
+    ["GET https://a/b?api_key=HUSH&page=2 failed", "GET https://a/b?api_key=***&page=2 failed"],
+    ['{"url":"/b?key=order-7&X-Amz-Signature=HUSH"}', '{"url":"/b?key=order-7&X-Amz-Signature=***"}'],
+    ["(/b?next=/c?auth[token]=HUSH%2F1=)", "(/b?next=/c?auth[token]=***)"],
+    ["Is the token=right? See /b?author=ann#top", "Is the token=right? See /b?author=ann#top"],
+  ];
+  for (const [text, expected] of table) {
+    assert.equal(errorToLog(new Error(text)), expected);
+    assert.equal(errorToStore(new Error(`No: ${text}`, { cause: new Error(text) })).includes("HUSH"), false);
+  }
+  for (const part of ["?a", "a", "?a=", "token"]) {
+    const text = `?${part.repeat(500_000)}`;
+    assert.ok(withoutSecrets(text) === text, part);
+  }
+});
+
 test("a hostile text is searched in a time that grows with its length only", () => {
   // A search from each place to the end of the text would take hours, so the test would not end.
   const length = 6_000_000;
