@@ -414,7 +414,6 @@ const sharedState: Readonly<Record<string, string>> = {
   "brokers/http/in-turn: pending": "the whole process shares two threads for lookups",
   "cli/loader/import-module: modules": "a module of the user runs once in a process",
   "cli/loader/tsconfig: warned": "each warning is given once in a process",
-  "outbox/near-miss: meant": "a process warns once for each field",
   "relay/fit-trace: warned": "a process warns once for each destination",
   "inbox/crash/lost-connection: running": "a crash of the server ends the connections of every route",
   "message/json-meaning: openKeys": "scratch space of one synchronous call",

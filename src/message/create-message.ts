@@ -6,9 +6,11 @@ import { computeFingerprint, type Fingerprint, type FingerprintMode } from "./fi
 import { formPayload } from "./form-payload.ts";
 import { mayHoldLargeInteger, parseKeepingDigits } from "./large-integers.ts";
 import type { Identity, Message, MessageInput, Received, RejectedMessage } from "./message.ts";
+import { nearMissFinder } from "./near-miss.ts";
 import type { Origin } from "./origin.ts";
 import { rejectMessage } from "./reject-message.ts";
 import { jsonExcess } from "../util/json-limits.ts";
+import { changesIds } from "../util/options/unknown-names.ts";
 import { showValue } from "../util/show-value.ts";
 import { decodeUtf8, withoutByteOrderMark } from "./utf8.ts";
 
@@ -19,14 +21,22 @@ import { decodeUtf8, withoutByteOrderMark } from "./utf8.ts";
  * Bytes and headers are not copied. Do not change them until the message is settled.
  */
 export function createMessage(input: MessageInput): Message {
-  refuseDelay(input);
+  refuseWrongFields(input);
   const fault = checkIdentity(input) ?? checkContent(input);
   if (fault === undefined) return build(input);
   throw new InboxError(fault.code === "malformed" ? "invalid-option" : fault.code, fault.text);
 }
 
-/** Throws `invalid-option` for a message with the delay of an effect, because the message would be applied at once. */
-export function refuseDelay(given: object): void {
+/** Only the optional fields can be missing without an error. */
+const nearMissIn = nearMissFinder({ tenant: true, key: true, type: true, time: true, headers: true });
+
+/** Throws `invalid-option` for a message with a misspelt field, or with the delay of an effect, because the message would be applied without it. */
+export function refuseWrongFields(given: object): void {
+  const miss = nearMissIn(given);
+  if (miss !== undefined)
+    throw invalidOption(
+      `The message is refused. ${miss.text}${miss.field === "tenant" ? ` ${changesIds}` : ""}`,
+    );
   const { delayMs, notBefore } = given as Record<string, unknown>;
   if ((delayMs ?? notBefore ?? undefined) === undefined) return;
   throw invalidOption(

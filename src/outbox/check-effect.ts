@@ -4,6 +4,7 @@ import { checkContent, checkIdentity, storableKey } from "../message/check-messa
 import { isName } from "../message/check-name.ts";
 import { computeFingerprint } from "../message/fingerprint.ts";
 import { maxConsumerBytes, maxEffectBytes, maxEffectFieldBytes } from "../message/limits.ts";
+import { nearMissFinder } from "../message/near-miss.ts";
 import { isLongerThan } from "../message/text-rules.ts";
 import { showValue } from "../util/show-value.ts";
 import { refuseUnknownNames } from "../util/options/unknown-names.ts";
@@ -13,7 +14,6 @@ import type { Clock } from "./clock.ts";
 import { effectDigest, isDerivedEffectId } from "./effect-id.ts";
 import type { EffectInput, EffectTarget } from "./effect.ts";
 import { jsonText, type NotJsonError } from "./json-text.ts";
-import { nearMissIn } from "./near-miss.ts";
 
 /** A hundred years. */
 const longestMs = 3_155_760_000_000;
@@ -36,6 +36,11 @@ const fields: Record<keyof EffectInput, true> = {
   notBefore: true,
   lifetimeMs: true,
 };
+
+const nearMissIn = nearMissFinder(fields, (name) => {
+  const text = `There is no option send: ${showValue(name).slice(1, -1)}. It is ignored.`;
+  process.emitWarning(text, { code: "INBOX_OPTION" });
+});
 
 /** The effect itself may be given to `cancel`. */
 const targetFields = { ...fields, producer: true } as const;
@@ -73,7 +78,7 @@ export function readEffect(
   const headers = added === undefined ? (own ?? noHeaders) : { ...added, ...own };
   checkDestination(id, destination);
   const candidate = { destination, tenant, producer, id, payload, key, type, time: input.time, headers };
-  const fault = nearMissIn(input, fields) ?? (checkIdentity(candidate) ?? checkContent(candidate))?.text;
+  const fault = (nearMissIn(input) ?? checkIdentity(candidate) ?? checkContent(candidate))?.text;
   if (fault !== undefined) throw invalid(id, fault.replace("The message has", "It has"));
   const excess = excessOf(candidate, 0) && excessOf(candidate, acceptedBytes?.() ?? 0);
   if (excess !== undefined) throw invalid(id, excess);

@@ -77,6 +77,9 @@ test("a near miss of an absent field is refused", async (t) => {
     header: "headers",
     keys: "key",
     Type: "type",
+    sendAt: "notBefore",
+    ttlMs: "lifetimeMs",
+    ttl_seconds: "lifetimeMs",
   }))
     for (const call of ["send", "replace"] as const)
       await assert.rejects(
@@ -92,19 +95,21 @@ test("a row may be spread into an effect, and the process warns once of each oth
   const warn = t.mock.method(process, "emitWarning", () => undefined);
   const columns = [
     ..."name note data date to uid _id item status title kind attempts relay readers order_id".split(" "),
-    ..."created_at expires_at scheduled_at time_minutes sendAt ttlMs".split(" "),
+    ..."created_at expires_at scheduled_at time_minutes sentAt idempotencyKey".split(" "),
   ];
   const row = Object.fromEntries(columns.map((name) => [name, 5]));
   const effects = [
     { ...row, ...effect("row") },
-    { ...row, ...effect("both"), delay: 5, delayMs: 5_000, tenant_id: 5, tenant: "" },
+    { ...row, ...effect("both"), delay: 5, delayMs: 5_000, sendAt: 5, tenant_id: 5, tenant: "" },
     { ...effect("undefined"), lifetime: undefined },
   ];
   await commit((tx) => outbox.sendAll(tx, effects));
   assert.deepEqual(await waiting(), ["row", "both", "undefined"]);
   assert.deepEqual(
     warn.mock.calls.map((call) => call.arguments[0]),
-    [...columns, "delay", "tenant_id"].map((name) => `There is no option send: ${name}. It is ignored.`),
+    [...columns, "delay", "sendAt", "tenant_id"].map(
+      (name) => `There is no option send: ${name}. It is ignored.`,
+    ),
   );
 });
 

@@ -1,6 +1,6 @@
 import { invalidOption } from "../../errors.ts";
 import { checkPayload } from "../../message/check-message.ts";
-import { addNotes, asArrived, receiveMessage, refuseDelay } from "../../message/create-message.ts";
+import { addNotes, asArrived, receiveMessage, refuseWrongFields } from "../../message/create-message.ts";
 import { indexOfLongDigits, roundedForms } from "../../message/large-integers.ts";
 import type { MessageInput, Received } from "../../message/message.ts";
 import type { PayloadNotes } from "../../message/same-payload.ts";
@@ -12,7 +12,7 @@ import type { Given, JsonMessageInput } from "../given.ts";
  * the program, and quarantine could not store it: throws `invalid-option`.
  */
 export function receive(given: Given): Received {
-  refuseDelay(given);
+  refuseWrongFields(given);
   if ("rejected" in given || "bytes" in given) return asArrived(given);
   const input = isJsonInput(given) ? withPayload(given) : given;
   const fault = checkPayload(input.payload);

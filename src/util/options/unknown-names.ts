@@ -5,7 +5,8 @@ import { showValue } from "../show-value.ts";
 /** Options that decide which messages count as the same. If one was lost to a typing error, mending that changes the ids. */
 const decidesIdentity = /^(?:identity|id[A-Z].*|producer(?:Path)?|tenant.*|period|unit)$/;
 
-const changesIds = "If messages were applied without it, adding it makes their copies new.";
+/** The warning for a misspelt name that decides the ids. */
+export const changesIds = "If messages were applied without it, adding it makes their copies new.";
 
 /** Only a few formats have these options. The others have `tenantFrom`. */
 const tenantPlaces = new Map([
