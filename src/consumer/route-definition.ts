@@ -203,7 +203,7 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
   readonly transactions?: "own" | "shared" | "auto" | undefined;
   /**
    * The names under which earlier versions of your program stored this route's messages, oldest first, such as `rabbitmq:payments`. The
-   * route handles those messages too. It stores new messages under the oldest name, so that you can roll back.
+   * route handles those messages too. It stores new messages under the oldest name, so that you can roll back. A webhook without a `path` is also served at each former `/webhooks/NAME`.
    */
   readonly formerNames?: readonly string[] | undefined;
 }

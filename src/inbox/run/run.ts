@@ -63,7 +63,7 @@ export interface PendingStats {
 
 /** Whether a run makes progress. A consumer can be connected for days and receive nothing. */
 export interface RunHealth extends Health {
-  /** Messages that wait at the broker. `undefined` if the source cannot tell. */
+  /** Messages that wait at the broker. With Kafka, only those of this process's partitions. `undefined` if the source cannot tell. */
   readonly lag: number | undefined;
 }
 
