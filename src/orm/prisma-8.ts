@@ -34,8 +34,16 @@ const opening = new AsyncLocalStorage<{ begun?: Begun }>();
 /** The transactions that the inbox has asked for. */
 const opened = new WeakMap<Transaction, Begun & { readonly client: object }>();
 
-const unknownVersion = "The inbox does not know this version of Prisma. Use 8.0.";
+const unknownVersion = "The inbox does not know this version of Prisma. Use 8.0 or 8.1.";
 const hasQueries = (given: object): boolean => hasMethods(given, "query", "execute", "toSql", "transaction");
+
+const sendsNothing = namesOf(Object.prototype).union(new Set(["connect", "close"]));
+
+/** The names of an object's members, including those that it inherits. */
+function namesOf(given: object | null): Set<string> {
+  if (given === null) return new Set();
+  return new Set(Object.getOwnPropertyNames(given)).union(namesOf(Reflect.getPrototypeOf(given)));
+}
 
 /** Runs statements in a transaction of the application. All values in the rows are text, because Prisma does not tell their types. */
 const throughPlans = (tx: Transaction): object => ({
@@ -57,9 +65,11 @@ export const prisma8: OrmKind<Client, Transaction> = {
   connectionOf: (tx) => (tx.invalidated ? undefined : (opened.get(tx)?.client ?? throughPlans(tx))),
   watch(prisma, { leaves, borrows, strays }) {
     const runtime = prisma.runtime();
-    if (!hasMethods(runtime.driver ?? {}, "query", "execute")) throw invalidOption(unknownVersion);
-    for (const name of ["query", "execute"])
-      callBefore(runtime.driver, name, ([request]) => {
+    const { driver = {} } = runtime;
+    if (!hasMethods(driver, "query", "execute")) throw invalidOption(unknownVersion);
+    // Watch every method, because a later version may add one, as 8.1 did. A call without a readable statement counts as a write.
+    for (const name of namesOf(driver).difference(sendsNothing))
+      callBefore(driver, name, ([request]) => {
         borrows();
         strays(textOf(request));
       });

@@ -5,7 +5,7 @@ import { installPackages } from "../support/install-packages.ts";
 
 /** Resolves with the folder in which programs find Prisma 8. */
 export const installPrisma8 = (): Promise<string> =>
-  installPackages("prisma-8", { "@prisma/orm-postgres": "8.0.1" });
+  installPackages("prisma-8", { "@prisma/orm-postgres": "8.1.0" });
 
 /** Code that declares the `contract` of the tests' tables. */
 export const contractCode = (schema = "public"): string => `
@@ -37,6 +37,7 @@ interface Collection {
   all(): PromiseLike<{ id: string; transfers: { id: string }[] }[]>;
   create(row: object): Promise<unknown>;
   updateFirst(change: object): Promise<unknown>;
+  deleteFirst(): Promise<unknown>;
   updateAndCount(change: (row: { balance: unknown }, tools: { fns: Functions }) => object): Promise<unknown>;
 }
 

@@ -111,8 +111,10 @@ test("Prisma 8's lanes count against the store's pool only if Prisma uses that p
 });
 
 test("Prisma 8: a write of several statements works through db, and is refused through the client", async (t) => {
-  const { pool, schema, inboxWith, join } = await testOrm(t, "Prisma 8");
-  const orm = await prisma8Client(schema, { pg: pool, cursor: { batchSize: 1 } });
+  const { url, pool, schema, inboxWith, join } = await testOrm(t, "Prisma 8");
+  // The tests' pool pipelines, which rules out cursors.
+  const orm = await prisma8Client(schema, { url, cursor: { batchSize: 1 } });
+  onTestEnd(t, () => orm.close());
   const inbox = inboxWith({ orm });
   const create = (db: unknown, id: string): Promise<unknown> =>
     orm.modelsOf(db).Account.create({
@@ -185,6 +187,47 @@ test("a Prisma whose statements outside transactions cannot be seen is refused, 
   delete runtimeOf(orm).driver;
   for (const consumer of ["one", "two"])
     assert.throws(() => inboxWith({ consumer, orm }), /version of Prisma/);
+});
+
+for (const cursor of [undefined, { batchSize: 1 }])
+  test(`Prisma 8 ${cursor ? "with" : "without"} a cursor refuses each kind of write through the client, and allows a read`, async (t) => {
+    const { url, pool, schema, inboxWith } = await testOrm(t, "Prisma 8");
+    const orm = await prisma8Client(schema, { url, cursor });
+    onTestEnd(t, () => orm.close());
+    const inbox = inboxWith({ orm });
+    const { Account } = orm.modelsOf(orm);
+    const accounts = async (): Promise<unknown[]> =>
+      (await pool.query<object>("select * from account order by id")).rows;
+    const before = await accounts();
+    const writes: Record<string, () => PromiseLike<unknown>> = {
+      create: () => Account.create({ id: "new", balance: 1 }),
+      updateFirst: () => Account.where({ id: "a" }).updateFirst({ balance: 1 }),
+      deleteFirst: () => Account.where({ id: "full" }).deleteFirst(),
+      updateAndCount: () => orm.add(orm, "a"),
+    };
+    for (const [id, write] of Object.entries(writes)) {
+      const { error } = await inbox.process(message(id), async () => void (await write()));
+      assert.deepEqual([id, codeOf(error), await accounts()], [id, "invalid-handler", before]);
+    }
+    const read = await inbox.process(message("read"), async () => (await Account.all()).length);
+    assert.equal(read.result, 2);
+  });
+
+test("a handler cannot write through a method that a later Prisma adds to its driver", async (t) => {
+  const { pool, schema, inboxWith, balance } = await testOrm(t, "Prisma 8");
+  const orm = await prisma8Client(schema, { pg: pool });
+  const driver = Object.assign(runtimeOf(orm).driver!, {
+    queryOne: ({ sql }: { sql: string }) => pool.query(sql),
+    pipeline: (requests: { sql: string }[]) => pool.query(requests[0]!.sql),
+  });
+  const inbox = inboxWith({ orm });
+  const request = { sql: "update account set balance = 1 where id = 'a'" };
+  for (const [n, write] of [() => driver.queryOne(request), () => driver.pipeline([request])].entries()) {
+    const { error } = await inbox.process(message(`m${n}`), write);
+    assert.deepEqual([codeOf(error), await balance()], ["invalid-handler", 0]);
+  }
+  await driver.pipeline([request]);
+  assert.equal(await balance(), 1);
 });
 
 test("a Prisma with another kind of transaction is refused, and the message stays new", async (t) => {
