@@ -26,7 +26,6 @@ export default defineConsumer({
           ...route,
           client: () => connect(env.AMQP_URL!),
           queue: env.QUEUE!,
-          queueFacts: { type: "classic" },
         }),
       format: formats.rabbitmq({ producer: "shop", keyPath: "/id" }),
       handler: byType(

@@ -19,7 +19,6 @@ export default defineConsumer({
           client,
           queue: process.env.QUEUE!,
           key: { header: "account" },
-          queueFacts: { type: "classic" },
         }),
       format: formats.rabbitmq({ producer: "payments" }),
       handler: byType(

@@ -18,7 +18,6 @@ const accounting = defineConsumer({
           ...route,
           client: () => connect(process.env.AMQP_URL!),
           queue: process.env.QUEUE!,
-          queueFacts: { type: "classic" },
         }),
       format: formats.rabbitmq({ producer: "payments", keyPath: "/account" }),
       validate: z.object({ account: z.string(), cents: z.int() }),

@@ -13,7 +13,7 @@ const consumer = defineConsumer({
   pool: (url) => new pg.Pool({ connectionString: url }),
   routes: {
     orders: {
-      source: (route) => rabbitmq({ ...route, client, queue: "orders", queueFacts: { type: "classic" } }),
+      source: (route) => rabbitmq({ ...route, client, queue: "orders" }),
       format: formats.json({ producer: "shop", idPath: "/id", keyPath: "/order" }),
       deadLetters: "failed",
       async handler(message, { tx }) {

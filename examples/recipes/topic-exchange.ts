@@ -25,7 +25,6 @@ export default defineConsumer({
           ...route,
           client,
           queue: "billing",
-          queueFacts: { type: "classic" },
         }),
       format: formats.rabbitmq({
         producer: "shop",

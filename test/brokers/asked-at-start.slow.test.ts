@@ -178,7 +178,12 @@ test("RabbitMQ 4 is refused before it delivers anything, unless the queue is kno
     return open({ orders: { source, format, handler } }).start(quietly);
   };
   await at.publish('{"id":"first"}');
-  for (const queueFacts of [undefined, { singleActiveConsumer: true }, { type: "quorum" }] as const)
+  for (const queueFacts of [
+    undefined,
+    { singleActiveConsumer: true },
+    { type: "quorum" },
+    { type: "classic" },
+  ] as const)
     await assert.rejects(start({ queueFacts }), {
       code: "invalid-option",
       message: /after 20 deliveries.*allowDrops: true/,

@@ -19,6 +19,8 @@ export interface QueueDescription {
   readonly type: "classic" | "quorum" | "stream" | undefined;
   /** The delivery limit in force. RabbitMQ 4 tells it, once it has statistics of the queue. */
   readonly deliveryLimit: unknown;
+  /** Whether the API has reported the policy, even an empty one. It does so with the queue's first statistics. */
+  readonly reportsPolicy: boolean;
   /** The values of a setting, such as `message-ttl`, in the queue's arguments and in its policy. */
   settings(name: string): readonly unknown[];
   /** The smallest number among them: if arguments and policy both set a limit, RabbitMQ uses the smaller one. */
@@ -58,6 +60,7 @@ export async function describeQueue(management: Management, queue: string): Prom
   return {
     type: type === "classic" || type === "quorum" || type === "stream" ? type : undefined,
     deliveryLimit: property(answer, "delivery_limit"),
+    reportsPolicy: policy !== undefined && policy !== null,
     settings,
     smallest: (name) =>
       settings(name)

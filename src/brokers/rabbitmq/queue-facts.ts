@@ -1,11 +1,11 @@
 import { errorToLog } from "../../message/error-text.ts";
-import { describeQueue, type Management, type QueueDescription } from "./management.ts";
+import { describeQueue, type QueueDescription } from "./management.ts";
 import type { RabbitmqSettings } from "./rabbitmq-options.ts";
 
 /**
- * Settings of the queue that decide whether the broker drops messages. AMQP does not tell them. Without `type` and
- * `expires`, the source learns them through harmless requests, which the broker refuses and logs as
- * `PRECONDITION_FAILED`. Without the `configure` permission, it cannot learn the expiry, and warns at each pause.
+ * Settings of the queue that decide whether the broker drops messages. They count only where neither the broker nor the management API
+ * tells them. The source asks the broker for the type at the start, and for the expiry at a pause. The broker refuses these harmless requests, and logs
+ * them as `PRECONDITION_FAILED`. Without the `configure` permission or `expires`, the source cannot learn the expiry, and warns at each pause.
  */
 export interface QueueFacts {
   /** The queue's type. */
@@ -32,34 +32,32 @@ export const defaultAcknowledgementTimeoutMs = 1_800_000;
 // Of quorum queues, since RabbitMQ 4.0.
 const defaultDeliveryLimit = 20;
 
-/** Combines what the management API says about the queue with what the user says, which wins. */
+/** Asks the management API for the facts of a queue. The stated facts fill its gaps. Resolves with `undefined` if there is no API, or it fails. */
 export async function findQueueFacts(
   queue: string,
   { management, queueFacts }: Pick<RabbitmqSettings, "management" | "queueFacts">,
   warn: (text: string, cause?: unknown) => void,
-): Promise<QueueFacts> {
-  if (management === undefined) return queueFacts;
+): Promise<QueueFacts | undefined> {
   try {
-    const known = Object.entries(queueFacts).filter(([, value]) => value !== undefined);
-    return { ...(await askQueueFacts(management, queue)), ...Object.fromEntries(known) };
+    return management && factsOf(await describeQueue(management, queue), queueFacts);
   } catch (error) {
     warn(`The management API could not be asked about ${queue}: ${errorToLog(error)}`, error);
-    return queueFacts;
+    return undefined;
   }
 }
 
-/** Asks the management API for the facts of a queue. */
-export async function askQueueFacts(management: Management, queue: string): Promise<QueueFacts> {
-  const description = await describeQueue(management, queue);
-  const { type, settings, smallest } = description;
+function factsOf(description: QueueDescription, stated: QueueFacts): QueueFacts {
+  const { type, settings, smallest, reportsPolicy } = description;
   const exchange = settings("dead-letter-exchange").find((value) => typeof value === "string");
+  const otherwise: QueueFacts = reportsPolicy ? { deadLetterExchange: "none", expires: false } : stated;
   return {
-    type,
-    deliveryLimit: limitInForce(description),
-    deadLetterExchange: exchange ?? "none",
-    acknowledgementTimeoutMs: smallest("consumer-timeout"),
+    type: type ?? stated.type,
+    deliveryLimit: limitInForce(description) ?? otherwise.deliveryLimit,
+    deadLetterExchange: exchange ?? otherwise.deadLetterExchange,
+    acknowledgementTimeoutMs: smallest("consumer-timeout") ?? stated.acknowledgementTimeoutMs,
     singleActiveConsumer: settings("single-active-consumer").includes(true),
-    expires: smallest("expires") !== undefined,
+    // The reported policy may be a few seconds old, and a needless placeholder loses nothing.
+    expires: smallest("expires") !== undefined || (stated.expires ?? otherwise.expires),
   };
 }
 
@@ -74,23 +72,30 @@ function limitInForce({ deliveryLimit, settings }: QueueDescription): QueueFacts
 }
 
 /** Says why the broker may drop messages of this queue, and what to add. `undefined` if it does not. `version` is the broker's. */
-export function dropRefusal(facts: QueueFacts, version: string | undefined): string | undefined {
-  const hasDefaultLimit = Number.parseInt(version ?? "", 10) >= 4;
+export function dropRefusal(facts: QueueFacts, version: string, isFromApi = false): string | undefined {
   const {
     type,
-    deliveryLimit: limit = hasDefaultLimit ? defaultDeliveryLimit : -1,
+    deliveryLimit: limit = Number.parseInt(version, 10) >= 4 ? defaultDeliveryLimit : -1,
     deadLetterExchange = "none",
   } = facts;
-  if (type === "classic" || limit === "unlimited" || limit < 0 || deadLetterExchange !== "none")
-    return undefined;
-  const advice =
-    type === undefined
-      ? 'AMQP does not tell whether this is such a queue. Give the source management, or say what you know, such as queueFacts: { type: "classic" }.'
-      : 'Give the queue a dead-letter exchange, or a policy with a delivery-limit of -1. Without management, state that too, as in queueFacts: { type: "quorum", deliveryLimit: "unlimited" }.';
+  const keepsAll = limit === "unlimited" || limit < 0 || deadLetterExchange !== "none";
+  if (type === "classic" || type === "stream" || keepsAll) return undefined;
   return (
     `A quorum queue without a dead-letter exchange drops a message after ${limit} deliveries, and each lost connection counts as a ` +
-    `delivery of every prefetched message. ${advice} To accept the loss, add this to the source: allowDrops: true.`
+    `delivery of every prefetched message. ${adviceFor(facts, isFromApi)} To accept the loss, add this to the source: allowDrops: true.`
   );
+}
+
+function adviceFor({ type, deadLetterExchange }: QueueFacts, isFromApi: boolean): string {
+  if (type === undefined)
+    return 'The broker does not tell whether this is such a queue. Give the source management, or say what you know, such as queueFacts: { type: "classic" }.';
+  const protect =
+    "This is a quorum queue. Give it a dead-letter exchange, or a policy with a delivery-limit of -1.";
+  const state = 'state what you did, as in queueFacts: { deliveryLimit: "unlimited" }.';
+  if (!isFromApi) return `${protect} Then give the source management, or ${state}`;
+  return deadLetterExchange === undefined
+    ? `${protect} The management API has not reported its policy, because the broker's statistics are off or slow. So ${state}`
+    : `${protect} The management API shows a new policy with the broker's next statistics.`;
 }
 
 /** Returns a warning if a handler may take longer than the broker waits. */

@@ -11,7 +11,7 @@ const streamOffset = { "x-stream-offset": "next" };
 export class QueueProbe {
   readonly #connection: RabbitmqConnection;
   readonly #queue: string;
-  #type: string | undefined;
+  #type: QueueFacts["type"];
   readonly #expires: boolean | undefined;
 
   constructor(connection: RabbitmqConnection, queue: string, { type, expires }: QueueFacts) {
@@ -29,26 +29,29 @@ export class QueueProbe {
     return /prefetch count is not set/.test(refusal);
   }
 
+  /** Resolves with `undefined` if the broker does not name the type. Rejects if the queue is missing, or the broker does not answer. */
+  async askType(): Promise<QueueFacts["type"]> {
+    const refusal = await this.#connection.refusalOf(async (channel) => {
+      // In case a broker accepts the offset.
+      await channel.prefetch(1);
+      await channel.consume(this.#queue, ignore, { arguments: streamOffset });
+    });
+    if (refusal !== "" && !refusal.includes("PRECONDITION_FAILED")) throw new Error(refusal);
+    return /of queue type rabbit_(classic|quorum)_queue/.exec(refusal)?.[1] as QueueFacts["type"];
+  }
+
   /** False if the broker does not say. */
   async isQuorum(): Promise<boolean> {
-    if (this.#type === undefined) {
-      const refusal = await this.#connection.refusalOf(async (channel) => {
-        // In case a broker accepts the offset.
-        await channel.prefetch(1);
-        await channel.consume(this.#queue, ignore, { arguments: streamOffset });
-      });
-      this.#type = /of queue type rabbit_(\w+)_queue/.exec(refusal)?.[1];
-    }
-    return this.#type === "quorum";
+    return (this.#type ??= await this.askType().catch(() => undefined)) === "quorum";
   }
 
   /** Whether the queue expires without consumers. `undefined` if it is unknown: the broker names a queue's arguments, but not its policy. */
   async expires(): Promise<boolean | undefined> {
-    if (this.#expires !== undefined) return this.#expires;
+    if (this.#expires === true) return true;
     // No queue can have the value 0, so this does not create a queue that is missing either.
     const refusal = await this.#connection.refusalOf(async (channel) =>
       channel.assertQueue(this.#queue, { arguments: { "x-expires": 0 } }),
     );
-    return /inequivalent arg 'x-expires'.* current is (?!none)/.test(refusal) ? true : undefined;
+    return /inequivalent arg 'x-expires'.* current is (?!none)/.test(refusal) || this.#expires;
   }
 }

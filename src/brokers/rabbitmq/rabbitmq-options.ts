@@ -40,9 +40,9 @@ export interface RabbitmqOptions extends RouteOptions {
    * messages. Default: adapts to the size and speed of messages.
    */
   readonly prefetch?: number | undefined;
-  /** The management API, to check at the start whether the broker would drop messages. RabbitMQ 4 needs this or `queueFacts`. */
+  /** The management API, to check at the start whether the broker would drop messages. A quorum queue of RabbitMQ 4 needs this or `queueFacts`. */
   readonly management?: Management | undefined;
-  /** What you know about the queue. It takes precedence over what the management API says. */
+  /** What you know about the queue. It counts only where neither the broker nor the management API tells it. */
   readonly queueFacts?: QueueFacts | undefined;
   /** Whether to read a queue that may drop messages at its delivery limit. Default false: the source refuses to start. */
   readonly allowDrops?: boolean | undefined;
@@ -54,6 +54,8 @@ export interface RabbitmqTiming {
   readonly answerTimeoutMs: number;
   /** How long an existing queue may be missing before the source fails, in milliseconds. */
   readonly missingQueueMs: number;
+  /** How long the management API may take to report a new queue or policy, in milliseconds. By default, it collects every 5 seconds. */
+  readonly statisticsMs: number;
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
 }
@@ -70,6 +72,7 @@ export type RabbitmqSettings = RabbitmqOptions &
 const usualTiming: RabbitmqTiming = {
   answerTimeoutMs: 30_000,
   missingQueueMs: 60_000,
+  statisticsMs: 12_000,
   now: () => performance.now(),
 };
 

@@ -101,8 +101,7 @@ export class RabbitmqSession {
       if (this.#isPaused) await this.#connection.countReady(settings.queue);
       else await this.#subscription.subscribe();
     } catch (error) {
-      const text = `Cannot take messages from the queue ${settings.queue}: ${errorToLog(error)}`;
-      throw new InboxError("source-failed", text, { cause: error });
+      throw cannotTake(settings.queue, error);
     }
     const warning = timeoutWarning(facts, intake.facts.handlerTimeoutMs);
     if (warning !== undefined) intake.warn(warning);
@@ -330,6 +329,11 @@ export class RabbitmqSession {
     if (this.#subscription.tracker !== undefined) this.#flush(this.#subscription.tracker);
   }
 }
+
+export const cannotTake = (queue: string, cause: unknown): InboxError =>
+  new InboxError("source-failed", `Cannot take messages from the queue ${queue}: ${errorToLog(cause)}`, {
+    cause,
+  });
 
 export const streamRefused = (queue: string): InboxError =>
   new InboxError(

@@ -1,10 +1,12 @@
-import { ignore, invalidOption } from "../../errors.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import { codeOf, ignore, invalidOption } from "../../errors.ts";
 import type { Intake, Source } from "../../inbox/source.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
 import { createItemReader } from "../../message/formats/read-items.ts";
 import { RabbitmqConnection } from "./connection.ts";
 import { dropRefusal, findQueueFacts, type QueueFacts } from "./queue-facts.ts";
-import { RabbitmqSession, streamRefused } from "./rabbitmq-session.ts";
+import { QueueProbe } from "./queue-probe.ts";
+import { cannotTake, RabbitmqSession, streamRefused } from "./rabbitmq-session.ts";
 import { rabbitmqSettings, type RabbitmqOptions } from "./rabbitmq-options.ts";
 
 /** What a source has in flight, and what happened so far. */
@@ -57,18 +59,36 @@ export function rabbitmq(options: RabbitmqOptions): RabbitmqSource {
     warn(blockedText(reason)),
   );
 
-  /** Runs again in `start`, because the broker may not have answered the first time. */
-  async function check(given: Intake["warn"]): Promise<void> {
-    warn = given;
-    checked ??= await findQueueFacts(queue, settings, warn);
-    if (checked.type === "stream" || options.allowDrops === true || dropRefusal(checked, "4") === undefined)
-      return;
-    // The session reports a broker that cannot be reached.
-    await connection.ready().catch(ignore);
-    const refusal = dropRefusal(checked, connection.version);
-    if (refusal === undefined) return;
-    await connection.close();
-    throw invalidOption(`The queue ${queue} may lose messages. ${refusal}`);
+  const fail = (error: unknown): never => {
+    throw cannotTake(queue, error);
+  };
+
+  /** Returns the stated facts, with the type that the broker names. */
+  async function probedFacts(version: string): Promise<QueueFacts> {
+    const stated = settings.queueFacts;
+    // An older broker may accept the probe as a consumer, and delete an auto-delete queue when the probe leaves.
+    if (version.localeCompare("3.10", "en", { numeric: true }) < 0) return stated;
+    const type = await new QueueProbe(connection, queue, stated).askType().catch(fail);
+    return { ...stated, type: type ?? stated.type };
+  }
+
+  /** Returns what is known of the queue. Throws `invalid-option` if it may drop messages, and `source-failed` if the broker does not answer. */
+  async function safeFacts(): Promise<QueueFacts> {
+    await connection.ready().catch(fail);
+    const { version = "" } = connection;
+    const deadline = performance.now() + settings.statisticsMs;
+    for (;;) {
+      const reported = await findQueueFacts(queue, settings, warn);
+      const facts = reported ?? (await probedFacts(version));
+      const refusal = dropRefusal(facts, version, reported !== undefined);
+      if (refusal === undefined || options.allowDrops === true) return facts;
+      if (reported === undefined || performance.now() >= deadline) {
+        await connection.close();
+        throw invalidOption(`The queue ${queue} may lose messages. ${refusal}`);
+      }
+      // The API shows a new queue's policy, or a new policy, only with its next statistics.
+      await sleep(askAgainMs);
+    }
   }
 
   return {
@@ -76,10 +96,17 @@ export function rabbitmq(options: RabbitmqOptions): RabbitmqSource {
     format: settings.format,
     tenant: options.tenant,
     lacksKeys: () => options.key === undefined,
-    check,
+    async check(given) {
+      warn = given;
+      checked ??= await safeFacts().catch((error: unknown) => {
+        // `start` asks again, and reports a broker that cannot be reached.
+        if (codeOf(error) !== "source-failed") throw error;
+        return undefined;
+      });
+    },
     async start(intake) {
-      await check(intake.warn);
-      const facts = checked!;
+      warn = intake.warn;
+      const facts = (checked ??= await safeFacts());
       if (facts.type === "stream") throw streamRefused(queue);
       session = new RabbitmqSession({ settings, connection, facts, items, intake });
       await session.start();
@@ -93,6 +120,8 @@ export function rabbitmq(options: RabbitmqOptions): RabbitmqSource {
     progress: () => ({ ...(session?.progress() ?? nothingInHand), ignored: items.ignored() }),
   };
 }
+
+const askAgainMs = 500;
 
 const blockedText = (reason: string): string =>
   `The broker blocks this connection (${reason}). If your code also publishes on it, acknowledgements may be delayed: ` +

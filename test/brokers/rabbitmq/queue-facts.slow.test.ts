@@ -2,18 +2,22 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import test from "node:test";
+import type { Management } from "../../../src/brokers/rabbitmq/management.ts";
 import { QueueProbe } from "../../../src/brokers/rabbitmq/queue-probe.ts";
 import { RabbitmqConnection } from "../../../src/brokers/rabbitmq/connection.ts";
 import {
-  askQueueFacts,
   dropRefusal,
+  findQueueFacts,
   timeoutWarning,
   type QueueFacts,
 } from "../../../src/brokers/rabbitmq/queue-facts.ts";
 import { service } from "../../support/services/service.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { requireOrSkip } from "../../support/require-or-skip.ts";
-import { clientOf, drive, idOf, queueAt } from "./support.ts";
+import { clientOf, drive, idOf, queueAt, until } from "./support.ts";
+
+const askQueueFacts = async (management: Management, queue: string): Promise<QueueFacts> =>
+  (await findQueueFacts(queue, { management, queueFacts: {} }, assert.fail))!;
 
 const quorum = { type: "quorum" } as const;
 type Case = QueueFacts & { readonly version?: string };
@@ -52,7 +56,7 @@ const table: readonly (readonly [string, Case, number, readonly RegExp[]])[] = [
   ],
 ];
 
-for (const [what, { version, ...facts }, handlerTimeoutMs, expected] of table) {
+for (const [what, { version = "", ...facts }, handlerTimeoutMs, expected] of table) {
   test(`objects where the broker would drop or take back, and only there: ${what}`, () => {
     const warnings = [dropRefusal(facts, version), timeoutWarning(facts, handlerTimeoutMs)].filter(
       (text) => text !== undefined,
@@ -68,6 +72,8 @@ test("the management API of a real broker tells the queue's type, limit and dead
   if (!requireOrSkip(t, facts.management !== undefined, "this broker has no management API")) return;
   const management = { url: facts.management! };
   const limited = await queueAt(t, facts, { "x-queue-type": "quorum", "x-delivery-limit": 3 });
+  // The API reports the policy with the queue's first statistics.
+  await until(async () => (await askQueueFacts(management, limited.queue)).deadLetterExchange !== undefined);
   const told = await askQueueFacts(management, limited.queue);
   assert.deepEqual(told, {
     type: "quorum",
@@ -84,7 +90,13 @@ test("the management API of a real broker tells the queue's type, limit and dead
   assert.equal((await askQueueFacts(management, kept.queue)).deadLetterExchange, "dlx");
 
   await assert.rejects(
-    drive(t, { client: clientOf(facts.url), queue: limited.queue, management, queueFacts: {} }),
+    drive(t, {
+      client: clientOf(facts.url),
+      queue: limited.queue,
+      management,
+      queueFacts: {},
+      timing: { statisticsMs: 0 },
+    }),
     {
       code: "invalid-option",
       message: /after 3 deliveries/,
