@@ -82,3 +82,37 @@ test("an erasure spares the effect of a shared transaction whose other id lies f
   assert.deepEqual((await erase()).doubtfulEffects, [{ destination: "mail", id: "receipt-18" }]);
   assert.deepEqual(await left("bob@example.com"), ["inbox.inbox_history"]);
 });
+
+test("an erasure of a waiting repeat finds an earlier copy's only effect, which is for another tenant", async (t) => {
+  const { orders, apply, erase, left } = await mails(t, { protect: idempotent() });
+  const message = order("17", email, { tenant: "carrier" });
+  await apply(message);
+  await orders.accept(message);
+  await erase();
+  assert.deepEqual(await left(email), []);
+});
+
+test("an erasure of a waiting repeat waits for an earlier copy's unsent effect for another tenant", async (t) => {
+  const { orders, apply, erase } = await mails(t, { protect: idempotent() });
+  const message = order("17", email, { tenant: "carrier", delayMs: 1e8 });
+  await apply(message);
+  await orders.accept(message);
+  await assert.rejects(erase(), /not sent yet/);
+});
+
+for (const [effectsAre, days] of [
+  ["for 40 days", 40],
+  ["forever", null],
+] as const)
+  test(`an erasure finds the effect of a copy whose id was deleted, if effects are kept ${effectsAre}`, async (t) => {
+    const { pool, apply, erase, left } = await mails(t, {});
+    const message = order("17", email, { tenant: "carrier" });
+    await apply(message);
+    await pool.query(`
+      delete from inbox.message;
+      update inbox.retention set deleted_to = now() - interval '30 days', horizon = now() - interval '30 days';
+      insert into inbox.retention (consumer, producer, window_ms) values ('>', '', ${days} * 86400000::bigint)`);
+    await apply(message);
+    await erase();
+    assert.deepEqual(await left(email), []);
+  });

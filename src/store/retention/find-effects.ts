@@ -25,13 +25,17 @@ export interface Requesters {
 /** Whether an effect's id begins with one of the digests in parameter 1. */
 export const isDerived = "left(e.message_id, 33) in (select d || '-' from unnest($1::text::text[]) d)";
 
-/** By the indexes on digests. Whether a message may have been applied at a time that the ledger lacks, or that the cleanup of effects has passed. */
+/**
+ * By the indexes on digests. Whether a message may have been applied at a time that the ledger lacks, or that the cleanup of effects has passed.
+ * An unprocessed message may repeat one that a route without ids has applied. So may any message, if effects outlast its consumer's ids.
+ */
 const lacksTimeSql = (reachesHistory: boolean): string => `
 select count(*) > 0
-  from (select statement_timestamp() - (${effectsWindowSql}) * interval '1 millisecond' as cut offset 0) w, unnest($1::text::uuid[]) d (digest)
-  left join lateral (select m.digest, m.processed_at from inbox.ledger m where m.digest = d.digest limit 1) m on true
- where m.processed_at < w.cut or exists (
-         select from inbox.quarantine q where q.digest = d.digest and (m.digest is null or q.code = 'late')
+  from (select coalesce(statement_timestamp() - (${effectsWindowSql}) * interval '1 millisecond', '-infinity') as cut offset 0) w, unnest($1::text::uuid[]) d (digest)
+  left join lateral (select m.digest, m.processed_at, m.consumer from inbox.ledger m where m.digest = d.digest limit 1) m on true
+ where m.processed_at < w.cut or m.digest is not null and m.processed_at is null or exists (
+         select from inbox.retention k where k.consumer in (m.consumer, '') and m.digest is not null and k.deleted_to > w.cut
+         union all select from inbox.quarantine q where q.digest = d.digest and (m.digest is null or q.code = 'late')
          union all select from inbox.attempt a where a.digest = d.digest and m.digest is null
          union all select from inbox.response r where r.digest = d.digest and m.digest is null
          ${reachesHistory ? "union all select from inbox.inbox_history h where h.digest = d.digest and h.outcome = 'applied' and (m.processed_at is null or h.handled_at < w.cut)" : ""})`;

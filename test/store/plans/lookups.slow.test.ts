@@ -24,7 +24,7 @@ const mostRows = (plan: PlanNode): number =>
     ...(plan.Plans ?? []).map(mostRows),
   );
 
-test("a start, an erasure by id and the lists of a key read no large table", async (t) => {
+test("a start, an erasure of an applied id and the lists of a key read no large table", async (t) => {
   const { url, options, closing } = await shop(t);
   const plain = await testPool(t, { url, schema: "inbox" });
   await fill(plain, 40_000);
@@ -61,6 +61,9 @@ test("a start, an erasure by id and the lists of a key read no large table", asy
     await orders.process({ ...named(id), key: id, json: {} });
   for (const _ of ["relay", "worker"]) await consumer.runDue({ timeLimitMs: 120_000 });
   await orders.accept({ ...named("waits"), key: "waits", json: {} });
+  await plain.query(
+    "update retention set deleted_to = now() - interval '30 days', horizon = now() - interval '30 days'",
+  );
   await plain.query("vacuum analyze");
 
   let scans: string[] = [];
@@ -83,24 +86,22 @@ test("a start, an erasure by id and the lists of a key read no large table", asy
   assert.deepEqual(await storedSources(store, "filler"), ["old", "orders"]);
   assert.ok((await nextDue(store, "busy", ["busy"]))! <= 0);
   assert.deepEqual(await unnamedEntries(store, "filler"), []);
-  const erased = [];
-  for (const id of ["applied", "passed-on", "rejected", "waits"]) {
+  async function erase(id: string): Promise<readonly number[]> {
     assert.deepEqual(await admin.keptBy(named(id)), ["shop"]);
-    if (id === "waits") assert.equal((await admin.listWaiting({ key: id })).length, 1);
     const { bodies, effects, history = 0 } = await admin.erase("shop", named(id), ann, { discard: true });
-    erased.push([bodies, effects, history]);
     assert.deepEqual(await admin.keptBy(named(id)), []);
+    return [bodies, effects, history];
   }
-  assert.deepEqual(erased, [
-    [0, 1, 2],
-    [0, 0, 2],
-    [1, 0, 0],
-    [1, 0, 0],
-  ]);
+  assert.deepEqual(await erase("applied"), [0, 1, 2]);
+  assert.deepEqual(await erase("passed-on"), [0, 0, 2]);
+  assert.equal((await admin.listWaiting({ key: "waits" })).length, 1);
   await assert.rejects(admin.erase("shop", named("unsent"), ann), /not sent yet/);
   assert.equal(await admin.countWaiting({ key: "unsent" }), 1);
   assert.equal(await admin.countWaiting({ destination: "busy", tenant: "north" }), 0);
   assert.deepEqual(scans, []);
+
+  // A route without ids may have applied an earlier copy of these, so their erasure scans for its effects.
+  for (const id of ["rejected", "waits"]) assert.deepEqual(await erase(id), [1, 0, 0]);
 
   await plain.query("delete from quarantine where queue = 'filler'");
   scans = [];
