@@ -7,6 +7,7 @@ import { textSearch } from "../../src/message/text-search.ts";
 import { createAdmin } from "../../src/operate/admin.ts";
 import { searchHistory } from "../../src/store/history/search-history.ts";
 import type { Store } from "../../src/store/store.ts";
+import { sievedSql, textSieve } from "../../src/store/text-sieve.ts";
 import { desk } from "../console/desk.ts";
 import { shop } from "../consumer/support.ts";
 
@@ -83,6 +84,39 @@ test("what waits and the history give the same answers as a search of each body"
     assert.equal(unsearched.notText, notText);
   }
   assert.equal(history.searched, bodies.length - notText);
+});
+
+test("the sieve searches the headers of a row, whichever of its names it lacks", async (t) => {
+  const { pool } = await shop(t);
+  const { rows } = await pool.query<{ sieved: string }>(
+    `select ${sievedSql("w.n::text", "'shop'")} as sieved
+       from (select row_number() over () as n, producer, message_id, message_key, payload, headers, null as payload_key_id
+               from unnest('{web,null}'::text[]) producer, unnest('{1,null}'::text[]) message_id, unnest('{k,null}'::text[]) message_key,
+                    unnest('{a,null}'::bytea[]) payload, unnest(array[$1, '{}']) headers) w
+      group by w.headers order by w.headers = '{}'`,
+    [JSON.stringify({ from: text })],
+  );
+  assert.deepEqual(
+    rows.map(({ sieved }) => textSieve(text)(sieved).length),
+    [16, 0],
+  );
+});
+
+test("the pages of a search count each row of the history once", async (t) => {
+  const { pool, store } = await shop(t);
+  await pool.query(`
+    insert into inbox.waiting (position, digest, queue, slot, tenant, producer, message_id, headers, payload)
+    select n, md5(n::text)::uuid, 'shop', 0, '', 'web', n, '{}', case when n % 70 = 0 then '${text}' else 'other' end::bytea
+      from generate_series(1, 2000) n;
+    ${intoHistory}`);
+  for (const order of ["oldest-first", "newest-first"] as const) {
+    let [searched, after] = [0, undefined as string | undefined];
+    do {
+      const page = await searchHistory(store, { text }, { limit: 5, order, after });
+      [searched, after] = [searched + page.searched, page.next];
+    } while (after !== undefined);
+    assert.equal(searched, 2_000);
+  }
 });
 
 test("a search and a preview fetch few of the rows that they pass, and a page asks before it counts many", async (t) => {

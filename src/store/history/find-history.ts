@@ -8,7 +8,8 @@ import { query, transaction, type StoreCore } from "../connection.ts";
 import { digestIn, findByWireId } from "../explain/by-wire-id.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { readRouteNames } from "../queue/route-names.ts";
-import { sievedSql, type TextSieve } from "../text-sieve.ts";
+import { hexOf } from "../digest-sql.ts";
+import { sievedRows, sievedSql, type TextSieve } from "../text-sieve.ts";
 import { comparable } from "../safe-text.ts";
 import {
   exactTime,
@@ -71,8 +72,8 @@ export interface ScanOptions {
 /** The matching rows of a stretch of the history. There may be none. */
 export interface HistoryStep<Outcome = HistoryOutcome> {
   readonly entries: readonly HistoryEntry<Outcome>[];
-  /** How many more rows the sieve has left out. */
-  readonly passed: number;
+  /** How many more rows the sieve has left out: before an entry, or else in all. */
+  readonly passed: (before?: HistoryEntry<Outcome>) => number;
   /** The cursor at which the stretch ends. `undefined`: nothing follows. */
   readonly next: string | undefined;
 }
@@ -121,7 +122,7 @@ select ${exactTime(`${nearest}(e.handled_at)`)} as time
          limit $5::int)`;
   const rows = `select ${historyColumns("$8::boolean")} from ${chosen} h order by h.handled_at ${direction}, h.digest ${direction}`;
   const sieved = `
-select ${sievedSql("w.digest::text", "w.consumer")} as sieved, count(*)::int as count,
+select ${sievedSql(hexOf("w.digest"), "w.consumer")} as sieved, count(*)::int as count,
        ${exactTime(`${farthest}(w.handled_at)`)} || '_' || replace((array_agg(w.digest order by w.handled_at ${direction}, w.digest ${direction}))[count(*)]::text, '-', '') as last
   from ${chosen} w where $8::boolean`;
   return { end, sieved, rows };
@@ -229,7 +230,7 @@ export async function* scanHistory<Outcome extends string = HistoryOutcome>(
 
   for (let size = stepRows.first; ; size = Math.min(size * 4, most)) {
     const from = [led, ...period, time, size];
-    const { end, rows, count, last } = await transaction(store, async (connection) => {
+    const { end, rows, count, last, sieved } = await transaction(store, async (connection) => {
       void connection.rows("set local enable_seqscan = off");
       void connection.rows("set local enable_bitmapscan = off");
       const end = (await connection.rows<{ time: string | undefined }>(sql.end, from))[0]?.time;
@@ -252,7 +253,11 @@ export async function* scanHistory<Outcome extends string = HistoryOutcome>(
     });
     const next = count === size ? last : end && `${end}_${lastDigest.repeat(32)}`;
     const entries = rows.map((row) => historyEntry(store, names, row));
-    yield { entries, passed: count - rows.length, next };
+    const passed = (before?: HistoryEntry<Outcome>): number =>
+      before === undefined || sieved === undefined
+        ? count - rows.length
+        : sievedRows(sieved).findIndex((row) => row.startsWith(before.row.digest)) - entries.indexOf(before);
+    yield { entries, passed, next };
     if (next === undefined) return;
     [time, digest] = cursorParts(next);
   }

@@ -86,7 +86,6 @@ export async function searchHistory<Outcome extends string = HistoryOutcome>(
   const sieve = text === undefined ? undefined : textSieve(text, visible);
   const steps = scanHistory<Outcome>(store, filter, { ...scan, bodies: search !== undefined, sieve });
   for await (const { entries, next, passed } of steps) {
-    searched += passed;
     for (const entry of entries) {
       const { row } = entry;
       const verdict = await judge(entry);
@@ -94,10 +93,13 @@ export async function searchHistory<Outcome extends string = HistoryOutcome>(
       else if (search !== undefined) searched++;
       if (verdict === "found") rows.push(row);
       if (next === undefined && entry === entries.at(-1)) break;
-      if (rows.length >= limit) return page(row.cursor);
+      const isFull = rows.length >= limit;
       // Long payloads are read one by one, so a step of a search can be slow.
-      if (search !== undefined && performance.now() > deadline) return page(row.cursor, row.handledAt);
+      if (!isFull && (search === undefined || performance.now() <= deadline)) continue;
+      searched += passed(entry);
+      return page(row.cursor, isFull ? undefined : row.handledAt);
     }
+    searched += passed();
     if (next !== undefined && performance.now() > deadline) return page(next, new Date(cursorParts(next)[0]));
   }
   return page();
