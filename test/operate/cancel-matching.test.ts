@@ -255,6 +255,30 @@ test("the commands share their filters, and refuse those that they would ignore"
   assert.doesNotMatch(late.stderr, /Cancelled/);
 });
 
+test("an effect that was replaced or cancelled in its bundle counts once, or not at all", async (t) => {
+  const place = await testOutbox(t);
+  const admin = createAdmin({ store: place.store });
+  const ids = Array.from({ length: 9_000 }, (_, n) => derived(n));
+  for (let at = 0; at < ids.length; at += 1_000)
+    await place.commit((tx) =>
+      bundle(
+        place,
+        tx,
+        ids.slice(at, at + 1_000).map((id) => wrong(id)),
+      ),
+    );
+  await admin.cancel({ destination: "there", producer: "orders", id: derived(8_999) }, ann);
+  const all = { destination: "there" };
+  // A scan lists 8,000 places, and reads about 985 in a step. In one of the rounds, a step ends between the two places of an effect.
+  for (const replaced of [ids.slice(975, 1_000), ids.slice(0, 1)]) {
+    await place.commit(async (tx) => {
+      for (const id of replaced) await place.outbox.replace(tx, effect(id));
+    });
+    assert.equal((await admin.cancelMatching(all, ann, { dryRun: true })).matched, 8_999);
+  }
+  assert.equal(await admin.countWaiting(all), 8_999);
+});
+
 test("retryNow obeys a text", async (t) => {
   const place = await testOutbox(t);
   const effects = ["red", "green"].map((id) => ({

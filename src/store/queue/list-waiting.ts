@@ -134,7 +134,7 @@ select ${waitingColumns}
  order by w.position
  limit $11::int`;
 
-/** Effects in bundles are counted there. The other effects of a tenant by waiting_tenant and waiting_behind. */
+/** Effects in bundles are counted there, unless a cancellation or a replacement has given them a row in `effect`. The other effects of a tenant by waiting_tenant and waiting_behind. */
 const countSql = `
 select ((select count(*) from inbox.waiting w where ${matchesFilter} and ${nearKey("$6")}
             and ($3::text is null or starts_with($1::text, '>') is not true or w.state = 'behind'
@@ -150,7 +150,8 @@ select ((select count(*) from inbox.waiting w where ${matchesFilter} and ${nearK
               and ($5::text is null or e.id = ${givenValue("$5")})
               and ($6::text is null or e.key = ${givenValue("$6")})
               and ($7::text is null or e.type = ${givenValue("$7")})
-              and $8::text is null and $9::text is null))::int as count`;
+              and $8::text is null and $9::text is null
+              and not exists (select from inbox.effect f where f.digest = inbox.digest_of(b.queue, e.tenant, e.producer, e.id) offset 0)))::int as count`;
 
 /** Whether a scheduled row `w` is an effect that waits for its `delayMs`. A `retryIn` needs no such care: its handler runs, and may ask again. */
 export const isDelayed = `(w.last_code is null and starts_with(w.queue, '>') and w.due_at is distinct from w.put_off_until)`;

@@ -144,8 +144,9 @@ export async function* scanWaiting(
   for (let [from, size] = [after, fewPlaces]; ; size = Math.min(4 * size, 16 * fewPlaces)) {
     const listed = await onlyValue<string>(query(store, placesSql, [...values, from, ...rest, size]));
     const pairs = JSON.parse(listed) as readonly [string, number][];
-    const places = pairs.map(([position, payloadBytes]) => ({ position, payloadBytes }));
-    const last = places.length < size ? places.at(-1)?.position : undefined;
+    // An effect that was replaced in its bundle is listed twice.
+    const places = [...new Map(pairs)].map(([position, payloadBytes]) => ({ position, payloadBytes }));
+    const last = pairs.length < size ? places.at(-1)?.position : undefined;
     const isRange = size > fewPlaces || last === undefined;
     for (const positions of stepsOf(places)) {
       const sieved = `select ${sievedSql("w.position::text", "w.queue")} from ${scannedRows(isRange)}`;
@@ -154,7 +155,7 @@ export async function* scanWaiting(
       from = positions.at(-1)!;
       yield { rows: kept.length === 0 ? [] : await read(sql, kept), next: from === last ? undefined : from };
     }
-    if (places.length < size) return;
+    if (pairs.length < size) return;
   }
 }
 
