@@ -18,6 +18,7 @@ import * as stored from "../store/retention/erase-found.ts";
 import {
   digestsOf,
   findToErase,
+  hasRowsWithoutKey,
   type EraseSearch,
   type Matches,
   type Place,
@@ -25,6 +26,7 @@ import {
 import { unnamedEntries } from "../store/retention/kept-by.ts";
 import { atMostIn, limitFields, tooMany } from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
+import { ifAllowed } from "./show-history.ts";
 import { requestedWith } from "../store/retention/requested-with.ts";
 import { decodes } from "../store/decoded-values.ts";
 
@@ -49,6 +51,8 @@ export interface EraseUnsearched {
   readonly notText: number;
   /** How many deliveries in quarantine have no id, so that their key and tenant are unknown. A search for a text alone reads them. */
   readonly withoutId: number;
+  /** Set if a search for a key has passed over responses, errors or effects, because no history has the key of their message. */
+  readonly withoutKey?: true;
   /** How many messages have the key or id only encoded as JSON. They are erased only with the store of a consumer that has `decodeJsonValues`. Missing if none. */
   readonly encoded?: number;
   /** The schemas whose history the database role may not read and update. */
@@ -123,7 +127,7 @@ export async function planErase(
   const atHome = stores.find(({ schema }) => schema === homeName) ?? home?.store;
   const places: [Place, Matches][] = [];
   const [consumers, counted, histories] = [new Set<string>(), new Set<string>(), [] as string[]];
-  let withoutId = 0;
+  let [withoutId, withoutKey] = [0, false];
   let otherSchemas = home !== undefined && [homeName, ...home.others].some((one) => !schemas.includes(one));
   for (const store of new Set(atHome === undefined ? stores : [atHome, ...stores])) {
     const isWhole = stores.includes(store);
@@ -159,6 +163,8 @@ export async function planErase(
     for (const name of all.filter((one) => one !== "" && !isOwn(one)))
       if (mayMatch(await findToErase({ ...place, names: [name], inHand: undefined }, search), found))
         consumers.add(name);
+    if (search.key !== undefined && reachesHistory)
+      withoutKey ||= (await ifAllowed(hasRowsWithoutKey(place, own, found))) ?? true;
     if (search.key !== undefined || search.tenant !== undefined)
       for (const name of own)
         withoutId += (await unnamedEntries(store, name)).filter((id) => !found.messages.has(id)).length;
@@ -169,6 +175,7 @@ export async function planErase(
     ...unreadable,
     ...(encoded > 0 && { encoded }),
     withoutId,
+    ...(withoutKey && { withoutKey }),
     histories,
     consumers: [...consumers].sort(),
     otherSchemas,

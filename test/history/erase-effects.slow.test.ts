@@ -16,7 +16,7 @@ import { ann, email, leftIn } from "./erase-support.ts";
 const bob = "bob@example.com";
 
 /** The handler asks for a receipt under an id of its own. The mail server quotes the address in each response. */
-async function receipts(t: TestContext, route: object = {}, mail: object = {}) {
+async function receipts(t: TestContext, route: object = {}, mail: object = {}, other: object = {}) {
   const given = await shop(t);
   const handler: MessageHandler = (message, { outbox }) => {
     const { to, rejects, quiet } = message.json() as { to: string; rejects?: true; quiet?: true };
@@ -31,7 +31,7 @@ async function receipts(t: TestContext, route: object = {}, mail: object = {}) {
         ...given.options,
         name,
         maxTransactionMs: 60_000,
-        routes: { orders: { history: "7d", handler, ...route }, other: { handler } },
+        routes: { orders: { history: "7d", handler, ...route }, other: { history: "7d", handler, ...other } },
         destinations: { mail: { deliver, ...mail } },
       }),
     );
@@ -197,8 +197,61 @@ test("a message without a kept id is not doubted for the effects of other routes
   assert.deepEqual([(await erase(byKey)).code, (await erase(byId)).code], [0, 0]);
 });
 
+const unsearched = /Not searched: responses, errors or effects of messages that no history has/;
+const plain = { history: undefined };
+const sends = (more: object = {}): object => ({
+  handler: ((message, { outbox }) =>
+    void outbox.send({ destination: "mail", json: message.json(), ...more })) satisfies MessageHandler,
+});
+
+for (const [kept, route, mail] of [
+  ["an effect's history", { ...plain, ...sends() }, { history: "7d", deliver: () => sent() }],
+  ["a destination's answer", plain, {}],
+  ["an unsent effect", { ...plain, ...sends({ delayMs: 1e8 }) }, {}],
+  ["a result", { ...plain, keepResults: true, handler: () => ({ email }) }, {}],
+] as const)
+  test(`an erasure by key is incomplete if a route without a history has left ${kept}`, async (t) => {
+    const { orders, relay, erase, left } = await receipts(t, route, mail);
+    await orders.process(order("17", email));
+    await relay();
+    const { code, stderr } = await erase(byKey);
+    assert.deepEqual([code, unsearched.test(stderr), (await left()).length], [3, true, 1]);
+  });
+
+test("an erasure by key is incomplete if an effect has outlasted its message's history", async (t) => {
+  const { orders, relay, erase, pool } = await receipts(t, sends());
+  await orders.process(order("17", email));
+  await relay();
+  await pool.query("select pg_sleep(0.01), inbox.forget_history('shop', 'orders', now(), 9)");
+  const { code, stderr } = await erase(byKey);
+  assert.deepEqual([code, unsearched.test(stderr)], [3, true]);
+});
+
+test("an erasure by key is complete beside a route without a history, if it can tell whose each row is", async (t) => {
+  const { orders, other, open, relay, erase, left } = await receipts(
+    t,
+    { ...plain, ...sends({ key: "17" }) },
+    { history: "7d" },
+  );
+  await orders.process(order("17", email));
+  await open("archive").orders.accept(order("18", bob));
+  await other.process({ ...order("18", bob), json: { rejects: true } });
+  await other.process({ ...order("19", bob), json: { quiet: true } });
+  await relay();
+  for (const _ of ["first", "second"]) assert.equal((await erase(byKey)).code, 0);
+  assert.deepEqual(await left(), []);
+});
+
+test("an erasure by key is complete if only a route with a history has effects", async (t) => {
+  const { orders, other, relay, erase, left } = await receipts(t, sends(), {}, plain);
+  await orders.processBatch([order("17", email), order("18", bob)]);
+  await other.process({ ...order("19", bob), json: { quiet: true } });
+  await relay();
+  assert.deepEqual([(await erase(byKey)).code, await left()], [0, []]);
+});
+
 test("an erasure refuses a misspelt tenant, but not one of which only ids are left", async (t) => {
-  const { other, erase } = await receipts(t);
+  const { other, erase } = await receipts(t, {}, {}, plain);
   await other.process({ ...order("17", email), json: { quiet: true } });
   const { code, stderr } = await erase("--tenant nroth --at-most 1");
   assert.deepEqual([code, /No tenant "nroth" is known/.test(stderr)], [2, true]);

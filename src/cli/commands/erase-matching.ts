@@ -107,6 +107,9 @@ const linesOf = (all: readonly Partial<EraseLeft>[], headings: Headings, withSch
     return names.length === 0 ? [] : [`${text}: ${showList(names, most)}${rest}.`];
   });
 
+const withoutKeyText =
+  "Not searched: responses, errors or effects of messages that no history has. Every search for a key exits with 3 while they are kept.";
+
 function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] {
   const { keyMissing, damaged, notText, withoutId, histories, consumers, otherSchemas } = unsearched;
   const lines = [
@@ -142,6 +145,7 @@ function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] 
   return [
     ...lines.filter(([what]) => what).map(([what, text]) => `${text} (${what}).`),
     ...(otherSchemas ? ["Not searched: the consumer's other schemas. Name them all with --schema."] : []),
+    ...(unsearched.withoutKey ? [withoutKeyText] : []),
     "A message that was applied without a history has no payload or key left to search. Its response, errors and effects are found by --text, --tenant or its id.",
     "Ids, producers and tenants stay.",
   ];

@@ -93,6 +93,10 @@ export async function routeValue(store: StoreCore, name: string | undefined): Pr
  */
 export const lacksHistory = "length(d.applied) <= 1200";
 
+/** Up to when the history of the route `d` may lack messages. A message's transaction writes other rows a moment after its history row. */
+export const unkeptTo = `case when ${lacksHistory} then 'infinity'
+  else greatest(d.history_since, d.history_lacked_to, d.history_deleted_to + interval '1 second') end`;
+
 /** A scan of a small table. */
 const keepsSql = `
 select true from inbox.declared_route d

@@ -3,7 +3,7 @@ import { scopeIn } from "../../message/id-scope.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Identity } from "../../message/message.ts";
 import { textSearch, type SearchedBody } from "../../message/text-search.ts";
-import { textArray } from "../array.ts";
+import { hexArray, textArray } from "../array.ts";
 import type { InHand } from "../built-work.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
 import { effectHistorySources, scanHistory } from "../history/find-history.ts";
@@ -13,6 +13,8 @@ import { storedBody, type Body, type BodyRow } from "../sealer.ts";
 import { textSieve, type TextSieve } from "../text-sieve.ts";
 import { among, hexOf } from "../digest-sql.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
+import { unkeptTo } from "../queue/route-names.ts";
+import { hasAnswer, hasBody } from "./stored-effects.ts";
 import { decodeJsonValue } from "../../message/formats/json-value.ts";
 import { hasValue, soughtValue } from "../decoded-values.ts";
 
@@ -285,6 +287,34 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
 }
 
 const otherConsumersSql = `select k.consumer from inbox.retention k where k.consumer not ${among("$1", "text")}`;
+
+/** Scans, until it finds such a row. An effect with an id of its own does not name its message, so only its time tells. */
+const withoutKeySql = `
+select from (select e.consumer as queue, null as producer, null as id, e.digest, e.answered_at as at from inbox.response e
+             union all select e.queue, e.producer, e.message_id, coalesce(e.digest, e.awaited), e.at from inbox.attempt e where ${hasAnswer}
+             union all select e.queue, e.producer, e.message_id, e.digest, e.stored_at from inbox.waiting e where starts_with(e.queue, '>') and ${hasBody}
+             union all select b.queue, e.producer, e.id, null, b.requested_at
+                         from inbox.effect_bundle b cross join unnest(b.producers::text[], b.ids::text[]) as e (producer, id)
+             union all select e.consumer, e.producer, e.message_id, e.digest, e.handled_at from inbox.inbox_history e
+                        where e.consumer >= '>' and e.consumer < '?' and e.headers is not null) e
+  left join inbox.effect f on f.digest = e.digest
+ where coalesce(f.requested_at, e.at) <= (select coalesce(max(${unkeptTo}), 'infinity') from inbox.declared_route d where d.consumer ${among("$2", "text")})
+   and (e.queue ${among("$1", "text")} or starts_with(e.queue, '>') and e.producer not in (${otherConsumersSql}))
+   and not exists (select from unnest($3::text::uuid[]) o (digest) where o.digest = e.digest)
+   and not exists (select from inbox.message m where m.digest = e.digest and m.processed_at is null offset 0)
+   and not exists (select from inbox.inbox_history h
+                    where h.digest = case when starts_with(e.queue, '>') then substring(e.id from '^([0-9a-f]{32})-[0-9]+$')::uuid else e.digest end offset 0)
+ limit 1`;
+
+/** Whether a search for a key has passed over a response, an error or an effect, because no history has its message. `own`: the consumer's names. */
+export async function hasRowsWithoutKey(
+  { store, names }: Place,
+  own: readonly string[],
+  found: Matches,
+): Promise<boolean> {
+  const matched = hexArray(digestsOf([...found.messages.values(), ...found.effects.values()]));
+  return (await query(store, withoutKeySql, [textArray(names), textArray(own), matched])).length > 0;
+}
 
 /** Yields the effects in the histories of destinations. It leaves out those of other consumers, as `rowsSql` does. */
 async function* effectsInHistories(

@@ -32,6 +32,8 @@ export const historyOperations: Operations = {
     const found = [];
     for (const filter of [{ text: "ann" }, { key: "k" }, { type: "order" }, { tenant: "t" }])
       found.push((await place.admin.listHistory({ ...filter, consumer: "listed" })).rows.length);
+    const decider = { by: "ann", why: "asked" };
+    found.push((await place.admin.eraseMatching("listed", { key: "k" }, decider, { dryRun: true })).matched);
     const [one] = await place.admin.explain({ id: "long" });
     return [found, one?.history?.length, await hasMoreRows(place.store, "inbox_history", 0)];
   },
