@@ -98,7 +98,7 @@ test("history apply runs only what it has counted, and ends with 3 for what it h
 });
 
 test("a correction ends with 3 if its file lacks a message of --applied-by, but not for a part that was meant", async (t) => {
-  const { open, inbox, correct, shop, bookings, file, module } = await correcting(t);
+  const { open, inbox, correct, bookings, file } = await correcting(t);
   for (const [id, handlerVersion] of Object.entries({ a: "1", b: "1", c: "2" }))
     await open({ orders: { handlerVersion, handler() {} } })
       .route("orders")
@@ -110,13 +110,36 @@ test("a correction ends with 3 if its file lacks a message of --applied-by, but 
   );
   await inbox(0, `${part} --applied-by 1 --allow-doubts`);
   await inbox(0, part);
-  const routes = `routes: { orders: { ${format}, handler() {} }, refunds: { handler() {} } }`;
-  const several = module("several", `defineConsumer({ name: "shop", pool, ${routes} })`);
-  await inbox(0, `${part.replace(shop, several)} --applied-by 1 --route orders`);
   file("part.ndjson", lineOf("a") + lineOf("b"));
   await inbox(0, `${part} --applied-by 1`);
   assert.deepEqual(await bookings(), ["a", "b"]);
 });
+
+const bank = 'format: formats.json({ producer: "bank", idPath: "/id" }),';
+
+for (const { other, history, refund, declares = "", ofPart = 3 } of [
+  { other: "has taken nothing" },
+  { other: "has a history", history: "refunds", refund: "shop" },
+  { other: "lacks the history that this route has", history: "orders", refund: "shop" },
+  { other: "names another producer", refund: "bank", declares: bank },
+  { other: "may have applied the missing message", refund: "shop", ofPart: 0 },
+])
+  test(`a correction of one route ends with ${ofPart} for half of its messages, and with 0 for all, if the other route ${other}`, async (t) => {
+    const { open, inbox, correct, shop, file, module } = await correcting(t);
+    const route = (name: string) => ({ ...(history === name && { history: "30d" }), handler() {} });
+    const consumer = open({ orders: route("orders"), refunds: route("refunds") });
+    if (refund) await consumer.route("refunds").process(order("r", { producer: refund }));
+    for (const id of ["a", "b"])
+      await consumer.route("orders").process(order(id, { payload: lineOf(id).trim() }));
+    await consumer.close();
+    const routes = `routes: { orders: { ${format}, handler() {} }, refunds: { ${declares} handler() {} } }`;
+    const several = module("several", `defineConsumer({ name: "shop", pool, ${routes} })`);
+    const from = (...ids: string[]): string =>
+      `${correct.replace(shop, several)} --route orders --applied-by 1 --at-most 9 --source ${file(`${ids.join("")}.ndjson`, ids.map((id) => lineOf(id)).join(""))}`;
+    const said = await inbox(ofPart, from("a"));
+    assert.match(said, ofPart === 3 ? /1 message was not corrected/ : /Not in the source: 2 messages/);
+    await inbox(0, from("a", "b"));
+  });
 
 test("a correction from several files ends with 0 once it has applied all messages of --applied-by", async (t) => {
   const { open, inbox, correct, bookings, file } = await correcting(t);

@@ -6,6 +6,8 @@ import { createIdentityDigest } from "../../message/identity.ts";
 import type { Identity, Message } from "../../message/message.ts";
 import { hexArray, textArray } from "../array.ts";
 import { onlyValue, query, type StoreCore } from "../connection.ts";
+import { among } from "../digest-sql.ts";
+import { unkeptTo } from "../queue/route-names.ts";
 import { ignoredDigest, ignoredVersion } from "../ledger/ignored.ts";
 
 /** What a consumer's ledger says about a message. */
@@ -115,20 +117,51 @@ export async function countApplied(
   return Object.fromEntries(rows.map(({ version, messages }) => [version, messages]));
 }
 
+/** Which route a correction is for, among several. Both lists have names as in `waiting.source`. */
+export interface RouteSources {
+  readonly own: readonly string[];
+  /** Those of the routes that cannot share a producer with it. */
+  readonly apart: readonly string[];
+}
+
+/**
+ * An id does not name its route, but a history does. Without a history row, a message counts if the correction has met its producer, and
+ * no other route can have applied it: that route has never taken a message, is `apart`, or has a history of that time.
+ */
+const isOfRoute = `coalesce(
+  (select h.source ${among("$4", "text")} from inbox.inbox_history h where h.digest = m.digest),
+  m.processed_at > (select coalesce(max(${unkeptTo}), '-infinity') from inbox.declared_route d
+                     where d.consumer = $1::text and d.source not ${among("$5", "text")}
+                       and d.source in (select t.source from inbox.route_tally t where t.consumer = $1::text and t.outcome in ('taken', 'applied')))
+  and m.producer = any (array(select distinct c.producer from inbox.ledger c where c.consumer = $2::text)))`;
+
 /** By scans of the ledger. */
-const uncorrectedSql = `
+const uncorrectedSql = (condition: string): string => `
 select count(*)::float8 from (
   select m.tenant, m.producer, m.message_id from inbox.ledger m
-   where m.consumer = $1::text and m.processed_at is not null and m.handler_version in (select unnest($3::text::text[]))
+   where m.consumer = $1::text and m.processed_at is not null and m.handler_version in (select unnest($3::text::text[])) and ${condition}
   except all
   select m.tenant, m.producer, m.message_id from inbox.ledger m where m.consumer = $2::text and m.processed_at is not null) m`;
 
-/** How many messages these versions of the consumer `of` have applied, and the correction `consumer` has not. */
+/** How many messages these versions of the consumer `of` have applied, and the correction `consumer` has not. With `route`, only those that must be its own. */
 export const countUncorrected = (
   store: StoreCore,
-  { of, consumer }: { readonly of: string | undefined; readonly consumer: string },
+  {
+    of,
+    consumer,
+    route,
+  }: {
+    readonly of: string | undefined;
+    readonly consumer: string;
+    readonly route?: RouteSources | undefined;
+  },
   versions: readonly string[],
-): Promise<number> => onlyValue(query(store, uncorrectedSql, [of, consumer, textArray(versions)]));
+): Promise<number> => {
+  const lists = route ? [versions, route.own, [...route.own, ...route.apart]] : [versions];
+  return onlyValue(
+    query(store, uncorrectedSql(route ? isOfRoute : "true"), [of, consumer, ...lists.map(textArray)]),
+  );
+};
 
 /** The time of the database. */
 export const databaseTime = (store: StoreCore): Promise<Date> =>

@@ -43,7 +43,11 @@ export const routeOperations: Operations = {
     return column("select count(*)::int from waiting where queue = '>dead'");
   },
   "count what a correction has left": ({ store }) =>
-    countUncorrected(store, { of: "given-up", consumer: "given-up#fix" }, ["1"]),
+    Promise.all(
+      [undefined, { own: ["orders"], apart: [] }].map((route) =>
+        countUncorrected(store, { of: "given-up", consumer: "given-up#fix", route }, ["1"]),
+      ),
+    ),
   "wait for an earlier message": async ({ inboxWith, admin, column }) => {
     const consumer = "reminded";
     const inbox = inboxWith({
