@@ -1,7 +1,7 @@
 import { errorCatalogue, hasCode, invalidOption } from "../errors.ts";
 import type { StoreCore } from "../store/connection.ts";
-import { listedNames, type DeclaredKind } from "../store/explain/listed-names.ts";
-import { isStoredName } from "../store/explain/stored-name.ts";
+import { listedNames } from "../store/explain/listed-names.ts";
+import { isStoredName, type NameKind } from "../store/explain/stored-name.ts";
 import { schemasBeside } from "../store/many-schemas/home.ts";
 import { inTime } from "../store/many-schemas/in-time.ts";
 import { showList, showValue } from "../util/show-value.ts";
@@ -13,7 +13,7 @@ import { showList, showValue } from "../util/show-value.ts";
  */
 export async function refuseUnknown(
   store: StoreCore,
-  { kind, name }: { readonly kind: DeclaredKind; readonly name: string },
+  { kind, name }: { readonly kind: NameKind; readonly name: string },
   {
     schemas = [],
     readsIds,
@@ -34,7 +34,7 @@ export async function refuseUnknown(
     }
   const others = [...listed].sort().map((one) => showValue(one));
   const known = others.length === 0 ? "" : ` There are: ${showList(others, 20)}.`;
-  const advice =
-    kind === "code" || kind === "group" ? "" : " If it is new, give the --module that declares it.";
+  const isDeclared = ["consumer", "destination", "route", "producer", "version"].includes(kind);
+  const advice = isDeclared ? " If it is new, give the --module that declares it." : "";
   throw invalidOption(`No ${kind} ${showValue(name)} is known here.${known}${advice}`);
 }

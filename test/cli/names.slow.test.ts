@@ -3,7 +3,7 @@ import test from "node:test";
 import type { Command } from "commander";
 import { processIo } from "../../src/cli/io.ts";
 import { createProgram } from "../../src/cli/program.ts";
-import { createAdmin, sent } from "../../src/index.ts";
+import { createAdmin, sent, type MessageHandler } from "../../src/index.ts";
 import { decider, order, releases } from "../history/using.ts";
 import { project } from "./project.ts";
 
@@ -186,7 +186,62 @@ test("with many schemas, a name that one tenant knows holds for all, and any oth
   const { inbox } = project(t, url);
   for (const schemas of ["tenant_*", "tenant_a", "inbox", "tenant_a,tenant_b"]) {
     await inbox(0, `waiting --retry-now --consumer shop --route orders --producer bank --schema ${schemas}`);
-    for (const name of ["--consumer", "--route", "--producer", "--destination"])
+    await inbox(0, `waiting --retry-now --tenant b --schema ${schemas}`);
+    for (const name of ["--consumer", "--route", "--producer", "--destination", "--tenant", "--type"])
       assert.match(await inbox(2, `waiting --retry-now ${name} typo --schema ${schemas}`), /is known here/);
   }
+});
+
+const changes = [
+  "cancel --destination email --at-most 9 --why x",
+  "history resend --destination email --at-most 9 --why x",
+  "waiting --give-up --at-most 9 --why x",
+  "waiting --retry-now",
+  "quarantine retry --expected 0 --why x",
+  "quarantine discard --dry-run",
+];
+
+test("a change refuses a type or a tenant that has left no trace, but not one that only matches nothing", async (t) => {
+  const { url, open, admin } = await releases(t);
+  const destinations = { email: { history: "30d", deliver: async () => sent() } };
+  const shop = open({ orders: { history: "30d", handler() {} } }, { destinations });
+  await shop.route("orders").process(order("a", { tenant: "acme" }));
+  await shop.runDue({ timeLimitMs: 10_000 });
+  const { inbox } = project(t, url);
+  const typos = [
+    ...changes.flatMap((line) => [`${line} --type typo`, `${line} --tenant typo`]),
+    ...[
+      `${changes[1]} --key typo`,
+      `${changes[1]} --id typo`,
+      `${changes[2]} typo`,
+      `${changes[4]} --message-id typo`,
+    ],
+  ];
+  for (const line of typos) assert.match(await inbox(2, line), /No \w+ "typo" is known here\.$/m);
+  assert.deepEqual(await admin.decisions(), []);
+  for (const line of changes) await inbox(0, `${line} --type paid --tenant acme`);
+  for (const line of [`${changes[0]} --key other`, `${changes[1]} --key k --id a`, "waiting --type typo"])
+    await inbox(0, line);
+});
+
+test("a type is known through an earlier cancellation, a bundle or byType", async (t) => {
+  const { url, open, pool } = await releases(t);
+  const handler: MessageHandler = ({ type }, { outbox }) => {
+    for (let n = 0; n < (type === "bundled" ? 40 : 1); n++)
+      outbox.send({ destination: "email", type, json: {} });
+  };
+  const shop = open({ orders: { handler } }, { destinations: { email: { deliver: async () => sent() } } });
+  await shop.route("orders").process(order("a", { type: "reminder" }));
+  const { inbox, module } = project(t, url);
+  assert.match(await inbox(0, `${changes[0]} --type reminder`), /Cancelled: 1/);
+  await pool.query("delete from inbox.waiting");
+  await shop.route("orders").process(order("b", { type: "bundled" }));
+  for (const filter of ["--type reminder", "--type bundled --key other"])
+    assert.match(await inbox(0, `${changes[0]} ${filter}`), /0 waiting effects match/);
+  await inbox(2, `${changes[0]} --type bundle`);
+  const routes = "routes: { orders: { handler: byType({ refund() {} }, { others() {} }) } }";
+  await inbox(
+    0,
+    `${changes[2]} --type refund --module ${module("shop", `defineConsumer({ name: "shop", pool, ${routes} })`)}`,
+  );
 });

@@ -1,4 +1,6 @@
 import type { Command } from "commander";
+import { storableKey } from "../../message/check-message.ts";
+import { digestIn } from "../../store/explain/by-wire-id.ts";
 import { extendedLines, leftOutLines } from "../../operate/resend-lines.ts";
 import { carryOutResend, planResend, type ResendFilter, type ResendPlan } from "../../operate/resend.ts";
 import { destinationHistories } from "../../store/history/destination-history.ts";
@@ -14,6 +16,7 @@ import {
 } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { duration, time, wholeNumber } from "../flags/options.ts";
+import { refuseUnknownValues } from "../flags/named.ts";
 import type { Io } from "../io.ts";
 import { counted } from "../output/table.ts";
 
@@ -110,6 +113,9 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
   if (previews.some(({ leftOut: { expired, reused } }) => expired + reused > 0))
     io.end(exitCodes.foundSomething);
   const count = previews.reduce((sum, { matched }) => sum + matched, 0);
+  // The id under which a tenant's effect was sent is not stored.
+  const values = { type, tenant, key: storableKey(key), id: digestIn(id) ? undefined : id };
+  if (count === 0) await refuseUnknownValues(io, opened.store, values);
   const fit = `${counted(count, "effect", "effects")} can be ${options.renew === undefined ? "sent again" : "renewed"}`;
   if (count > 0 && (!dryRun || atMost !== undefined))
     await confirmAtMost(io, atMost, { fit, count, verb: "resend", refused: "Nothing was queued." });

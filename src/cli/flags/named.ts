@@ -5,6 +5,7 @@ import { toFormat } from "../../message/formats/formats.ts";
 import { refuseUnknown } from "../../operate/known-names.ts";
 import { unknownType } from "../../operate/show-history.ts";
 import type { DeclaredKind } from "../../store/explain/listed-names.ts";
+import type { NameKind } from "../../store/explain/stored-name.ts";
 import { schemasBeside } from "../../store/many-schemas/home.ts";
 import { inTime } from "../../store/many-schemas/in-time.ts";
 import type { Store } from "../../store/store.ts";
@@ -45,6 +46,29 @@ export async function refuseUnknownNames(
     if (!routes.some(({ handler }) => functionsByType(handler).has(type)))
       await refuseUnknownType(store, type, manySchemas);
   if (manySchemas) searched.add(manySchemas);
+}
+
+/** The same for `refuseUnknownValues`. */
+const knowsValues = new WeakSet<readonly string[]>();
+
+/**
+ * Call it if the filter of a change matches nothing. Throws `invalid-option` for a value that has left no trace, because a typing error
+ * would look like success. Pass a key only if a history must have it: a script may well cancel the effects of a key that has none.
+ */
+export async function refuseUnknownValues(
+  { declared, manySchemas: schemas }: Io,
+  store: Store,
+  values: Partial<Record<"type" | "tenant" | "id" | "key", string | undefined>>,
+): Promise<void> {
+  if (schemas && knowsValues.has(schemas)) return;
+  const routes = Object.values(declared?.definition.routes ?? {});
+  for (const [kind, name] of Object.entries(values) as [NameKind, string | undefined][]) {
+    const isDeclared = ({ handler, tenant }: (typeof routes)[number]): boolean =>
+      kind === "type" ? functionsByType(handler).has(name!) : kind === "tenant" && tenant === name;
+    if (name && !routes.some(isDeclared))
+      await refuseUnknown(store, { kind, name }, { schemas, readsIds: true });
+  }
+  if (schemas) knowsValues.add(schemas);
 }
 
 /** Throws a usage error unless the history of some schema has the type. A locked schema must not hold up the others. */

@@ -14,7 +14,7 @@ const queues = [
   ...from("former", "former_name"),
 ];
 
-const lists: Partial<Record<DeclaredKind, readonly string[]>> = {
+const lists: Partial<Record<NameKind, readonly string[]>> = {
   consumer: queues,
   destination: queues,
   route: [
@@ -26,7 +26,7 @@ const lists: Partial<Record<DeclaredKind, readonly string[]>> = {
 };
 
 /** Reads the names of a kind from the tables that do not grow with the ids. A table that the role may not read has none. */
-export async function listedNames(store: StoreCore, kind: DeclaredKind): Promise<readonly string[]> {
+export async function listedNames(store: StoreCore, kind: NameKind): Promise<readonly string[]> {
   const rows: { readonly name?: string }[] = [];
   for (const list of lists[kind] ?? [])
     rows.push(

@@ -6,10 +6,16 @@ import { comparable } from "../safe-text.ts";
 const ofMessages = (column: string): string[] =>
   ["waiting", "quarantine", "inbox_history"].map((table) => `inbox.${table} t where t.${column} = $1::text`);
 
+const inBundles = (column: string): string =>
+  `inbox.effect_bundle t where $1::text = any (t.${column}::text[])`;
+
+/** A cancelled effect may have left no other trace. */
+const ofDecisions = (field: string): string => `inbox.decision t where t.subject ->> '${field}' = $1::text`;
+
 const ofIdentities = (column: string, inBundle: string): string[] => [
   ...ofMessages(column),
   `inbox.attempt t where t.${column} = $1::text`,
-  `inbox.effect_bundle t where strpos(t.${inBundle}, $1::text) > 0`,
+  inBundles(inBundle),
   `inbox.ledger t where t.${column} = $1::text`,
 ];
 
@@ -18,9 +24,9 @@ const ofQueues = (queue: string): string[] =>
 
 const places = {
   key: ofMessages("message_key"),
-  type: ofMessages("message_type"),
-  id: ofIdentities("message_id", "ids"),
-  tenant: ofIdentities("tenant", "tenants"),
+  type: [...ofMessages("message_type"), inBundles("types"), ofDecisions("type")],
+  id: [...ofIdentities("message_id", "ids"), ofDecisions("messageId")],
+  tenant: [...ofIdentities("tenant", "tenants"), ofDecisions("tenant")],
   producer: ofIdentities("producer", "producers"),
   consumer: [
     ...ofQueues("$1::text"),
