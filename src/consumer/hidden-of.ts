@@ -8,10 +8,12 @@ export function hiddenOf(definition: ConsumerDefinition): Hidden {
   const { name, formerConsumer = name, outbox, schema, redact, redactHeaders } = definition;
   const consumers = [name, formerConsumer].map(familyOf);
   const producers = outbox?.producer === undefined ? consumers : [familyOf(outbox.producer)];
+  const rebuilds = new Set<string>();
   const owns: Hidden["owns"] = ({ consumer = "", destination, producer }) => {
     if (destination !== undefined) return producer === undefined || producers.includes(familyOf(producer));
+    if (rebuilds.has(consumer)) return true;
     const waitsFor = typeof schema === "function" ? detourIn(consumer)?.consumer : undefined;
     return [consumer, waitsFor ?? consumer].some((one) => consumers.includes(familyOf(one)));
   };
-  return { redact, redactHeaders, owns };
+  return { redact, redactHeaders, owns, adopt: (rebuilt) => void rebuilds.add(rebuilt) };
 }

@@ -7,6 +7,8 @@ export interface Hidden {
   readonly redactHeaders?: readonly string[] | undefined;
   /** Whether a message or an effect is that consumer's. What others hide is unknown, so their payloads are not shown. Default: all are. */
   readonly owns?: ((item: Owned) => boolean) | undefined;
+  /** Makes it own the messages of a consumer that its replay has built. */
+  readonly adopt?: ((rebuilt: string) => void) | undefined;
 }
 
 /** Whose a message or an effect is. */

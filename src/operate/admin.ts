@@ -3,7 +3,7 @@ import { errorHider } from "../message/hide-in-errors.ts";
 import { createIdentityDigest } from "../message/identity.ts";
 import { alreadyDecided, decide, decideMany, entryMissing } from "../store/quarantine/decide.ts";
 import { listDecisions, noteProgress, type Decider } from "../store/quarantine/decision.ts";
-import { findEntry, type QuarantineEntry } from "../store/quarantine/find-entry.ts";
+import { adoptIfRebuilt, findEntry, type QuarantineEntry } from "../store/quarantine/find-entry.ts";
 import { countQuarantine, groupQuarantine, listQuarantine } from "../store/quarantine/list-quarantine.ts";
 import { mayHaveArrived } from "../store/quarantine/may-have-arrived.ts";
 import { countPurgeable, purge, recordPurge } from "../store/quarantine/purge.ts";
@@ -156,7 +156,11 @@ export function createAdmin(options: AdminOptions): Admin {
       const entry = await findEntry(store, id);
       return entry && showEntry(redaction, entry);
     },
-    entry: async (id) => findEntry({ ...store, hidden: undefined, hiddenEcho: undefined }, id),
+    async entry(id) {
+      const entry = await findEntry({ ...store, hidden: undefined, hiddenEcho: undefined }, id);
+      await adoptIfRebuilt(store, entry?.consumer);
+      return entry;
+    },
 
     async decide(kind, id, decider) {
       const who = checkedDecider(decider);

@@ -281,6 +281,7 @@ test("a repair in a rebuild is read with the original's route", async (t) => {
   await runHere([...rebuild, "--source", source, "--at-most", "9", "--why", "a test"], {
     env: { DATABASE_URL: url },
   });
+  assert.match(await inbox(0, ["show", "2", "--payload"]), /"cents"/);
   // The producer's correction is in the source, so the repair would book the payment again.
   assert.match(await inbox(1, ["repair", "2", "--why", "the same"], payment), /new id was applied/);
   assert.deepEqual(await applied(), ["7 p ann payment 5", "view 7 ann"]);

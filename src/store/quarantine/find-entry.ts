@@ -1,11 +1,12 @@
 import type { FingerprintMode } from "../../message/fingerprint.ts";
 import { isOwn } from "../../message/hidden.ts";
-import { query, type StoreCore } from "../connection.ts";
+import { noneIfForbidden, query, type StoreCore } from "../connection.ts";
 import { sealedOverhead, storedBody, type Body, type BodyRow } from "../sealer.ts";
 import { queueOf } from "../queue/queue-name.ts";
 import { isRowId } from "../safe-text.ts";
 import { openErrors, quarantineColumns, sourceColumn, type QuarantineRow } from "./quarantine-row.ts";
 import { withRoutes } from "../queue/route-names.ts";
+import { listReplays } from "../replay/runs.ts";
 
 /** A row of quarantine with its bodies. */
 export interface QuarantineEntry extends QuarantineRow {
@@ -60,6 +61,14 @@ interface EntryRow extends Omit<QuarantineEntry, "time" | "body" | "repairedBody
   readonly repairedKeyId: string | undefined;
 }
 
+/** A rebuild may have any name. As with a version, the original's module shows and repairs its entries. */
+export async function adoptIfRebuilt(store: StoreCore, consumer: string | undefined): Promise<void> {
+  const { hidden } = store;
+  if (hidden?.adopt === undefined || consumer === undefined || isOwn(hidden, { consumer })) return;
+  const [last] = await listReplays(store, { consumer, limit: 1 }).catch(noneIfForbidden);
+  if (last !== undefined && isOwn(hidden, { consumer: last.of })) hidden.adopt(consumer);
+}
+
 /**
  * One row with its bodies; `undefined` if it does not exist. Rejects with `payload-key-missing` or `payload-damaged` if a body
  * cannot be decrypted.
@@ -69,6 +78,7 @@ export async function findEntry(store: StoreCore, id: string): Promise<Quarantin
   const rows = await query<EntryRow>(store, findSql, [id]);
   const [found] = await withRoutes(store, await openErrors(store, rows));
   if (found === undefined) return undefined;
+  await adoptIfRebuilt(store, found.consumer);
   const { digest, waitingDigest, headers, payloadHex, keyId, ...rest } = found;
   const { originalHeaders, originalHex, originalKeyId, time, ...more } = rest;
   const { repairedDigest, repairedHeaders, repairedHex, repairedKeyId, ...row } = more;
