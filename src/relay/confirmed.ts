@@ -69,10 +69,25 @@ function reportsFailure(value: unknown): boolean {
   const { data, error, errors, reason, success, status, response } = value as Record<string, unknown>;
   if (isError(value) || (status === "rejected" && isError(reason))) return true;
   if (success === false || property(value, "ok") === false || failedStatusOf(response)) return true;
+  if (refusesEntries(value) || [value, data].some(hasUserErrors)) return true;
   if (!error && !(isError(errors) || (errors && hasAny(errors)))) return false;
   if ("data" in value) return !Array.isArray(data) && !hasAny(data);
   return "jsonrpc" in value || Object.keys(value).every((name) => describesError.includes(name));
 }
+
+/** The batch calls of SQS, SNS, EventBridge, Kinesis and Firehose succeed, and report the entries that they have refused. */
+const refusesEntries = (result: object): boolean =>
+  "$metadata" in result &&
+  (hasAny(property(result, "Failed")) ||
+    ["FailedEntryCount", "FailedRecordCount", "FailedPutCount"].some(
+      (name) => Number(property(result, name)) > 0,
+    ));
+
+/** A GraphQL mutation, such as Shopify's, says in `userErrors` why it has changed nothing. */
+const hasUserErrors = (data: unknown): boolean =>
+  typeof data === "object" &&
+  !ArrayBuffer.isView(data) &&
+  Object.values(data ?? {}).some((mutation) => hasAny(property(mutation, "userErrors")));
 
 /** Whether a value is more than null, or than a list or an object with only nulls. */
 const hasAny = (value: unknown): boolean =>

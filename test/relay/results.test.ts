@@ -92,6 +92,10 @@ const failures: Readonly<Record<string, unknown>> = {
   boom: { statusCode: 400, error: "Bad Request", message: "No." },
   fulfilled: [{ status: "fulfilled", value: failure }],
   promised: Promise.resolve(failure),
+  sqs: { $metadata: {}, Successful: [], Failed: [{ Id: "1", Code: "InternalError" }] },
+  eventbridge: { $metadata: {}, FailedEntryCount: 1, Entries: [{ ErrorCode: "InternalFailure" }] },
+  shopify: { data: { refundCreate: { refund: null, userErrors: [failure.error] } } },
+  "shopify's data": { refundCreate: { refund: null, userErrors: [failure.error] } },
 };
 const successes: Readonly<Record<string, unknown>> = {
   confirmed: { data: { id: "m1" }, error: null },
@@ -106,6 +110,9 @@ const successes: Readonly<Record<string, unknown>> = {
   "all fulfilled": [{ status: "fulfilled", value: { id: "m1" } }],
   redirected: new Response(null, { status: 303 }),
   no: false,
+  "whole sqs batch": { $metadata: {}, Successful: [{ Id: "1" }], Failed: [] },
+  "all events put": { $metadata: {}, FailedEntryCount: 0 },
+  "no user errors": { data: { refundCreate: { refund: { id: "1" }, userErrors: [] } } },
   bulk: { errors: true, items: [] },
   declined: { status: "rejected", reason: "insufficient_funds" },
 };
