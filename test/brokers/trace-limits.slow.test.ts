@@ -130,7 +130,8 @@ for (const [name, make] of Object.entries(producers))
   });
 
 for (const [name, connect, bytes] of [
-  ["amqplib", clientOf, 66_000],
+  // Just within the outbox's limit, and over amqplib's with the headers that the destination adds.
+  ["amqplib", clientOf, 65_400],
   ["amqplib with small frames", (url: string) => clientOf(`${url}?frameMax=8192`), 8_100],
 ] as const)
   test(`${name}: baggage that does not fit is left out`, async (t) => {
@@ -158,8 +159,8 @@ for (const status of [431, 400])
     assert.equal(seen.length, status === 431 ? 7 : 4, "a 400 with a short trace is not repeated");
   });
 
-test("the outbox stores trace headers of any size and spelling", async (t) => {
-  const headers = { ...traced(100_000), tracestate: "a=\0\ud800\n", "uberctx-ü b": "" };
+test("the outbox stores trace headers of any spelling, up to its limit", async (t) => {
+  const headers = { ...traced(65_000), tracestate: "a=\0\ud800\n", "uberctx-ü b": "" };
   assert.equal(await relay(t, { deliver: () => Promise.resolve(sent()) }, [headers]), "sent");
 });
 
