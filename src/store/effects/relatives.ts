@@ -41,9 +41,6 @@ export async function lockAmongVersions(
 /** Marks the effects that the transaction stores from now on. The default of the column `is_declared` reads this setting. */
 export const markAsDeclared: Statement = { text: "set local transactional_inbox.declared_effects = true" };
 
-/** The same as the condition of a select without `from`, which saves a round trip. PostgreSQL computes it before the columns. */
-export const markingAsDeclared = "set_config('transactional_inbox.declared_effects', 'true', true) = 'true'";
-
 /** Which of these effects have been requested, and whether by a declared consumer. */
 export async function requestedOf(
   tx: Handling,

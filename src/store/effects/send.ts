@@ -18,7 +18,6 @@ import { exceptionList, stated } from "../stated-answer.ts";
 import type { Statement } from "../statement.ts";
 import { gateOf, type EffectGate } from "./effect-gate.ts";
 import { signedDelay, type NewEffect } from "./effect.ts";
-import { markingAsDeclared } from "./relatives.ts";
 import { noteRequests } from "./requests.ts";
 
 /** A whole batch in one call, by `effect_pkey`. A function for the same reasons as the claim. */
@@ -43,6 +42,9 @@ const sendingOne = stated(
                       ($11::text::bytea[])[1], $12::text, decode($13::text, 'hex'), $14::text::bigint, $15::text::bigint,
                       $16::boolean), $17::text::uuid[])`,
 );
+
+/** `markAsDeclared` as the condition of a select without `from`, which saves a round trip. PostgreSQL computes it before the columns. */
+const markingAsDeclared = "set_config('transactional_inbox.declared_effects', 'true', true) = 'true'";
 
 /**
  * Runs `work` in a transaction that someone else opened and will end. `caller`: the function that needs it. If a replay keeps effects out
