@@ -4,8 +4,8 @@ import { withWork, withWorkIn } from "../store/queue/with-work.ts";
 import type { DestinationWorker } from "./destination-worker.ts";
 import type { RelayContext } from "./relay-context.ts";
 
-/** Looks are slow if so many in a row take `ms` longer than the quickest one. So a distant server or one late answer is no reason. */
-const slow = { looks: 8, ms: 5, mostDistantMs: 50 };
+/** Looks are slow if so many in a row take the server this long. So a distant server, a busy process or one late answer is no reason. */
+const slow = { looks: 8, ms: 5, msForEachQueue: 0.5 };
 const awayPollMs = 500;
 
 /**
@@ -17,7 +17,6 @@ export function pollForWork(
   workers: readonly DestinationWorker[],
 ): () => void {
   let stopped = false;
-  let quickestMs = slow.mostDistantMs;
   let slowLooks = 0;
   let slowUntil = 0;
 
@@ -26,15 +25,13 @@ export function pollForWork(
     if (idle.length === 0 && !pace.hasRiders) return;
     const queues = idle.map(({ name }) => ownQueue(name, producer));
     const fromMarks = startedAt < slowUntil;
-    const found = await (pace.hasRiders
+    const { queues: found, ms } = await (pace.hasRiders
       ? pace.carry((connection) => withWorkIn(connection, queues, fromMarks))
       : withWork(store, queues, fromMarks));
-    const now = performance.now();
     // An old snapshot may keep settled effects in the indexes. Then it is faster to start from the marks.
     if (!fromMarks) {
-      quickestMs = Math.min(quickestMs, now - startedAt);
-      slowLooks = now - startedAt > quickestMs + slow.ms ? slowLooks + 1 : 0;
-      if (slowLooks >= slow.looks) slowUntil = now + 60_000;
+      slowLooks = ms > slow.ms + queues.length * slow.msForEachQueue ? slowLooks + 1 : 0;
+      if (slowLooks >= slow.looks) slowUntil = performance.now() + 60_000;
     }
     watch.works();
     for (const worker of idle) if (found.includes(ownQueue(worker.name, producer))) worker.wake();

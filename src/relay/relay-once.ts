@@ -183,7 +183,7 @@ async function sendDue({ call, stopping, unopened }: Sending, relay: RelayParts)
     if (stopping.aborted) return true;
     const going = looks.filter((one) => !one.isHeldUp && !unopened.has(one.worker.name));
     if (!going.every((one) => one.isQuiet)) return false;
-    const due = await withWork(store, queues, false);
+    const { queues: due } = await withWork(store, queues, false);
     if (!going.every((one) => one.isQuiet)) return false;
     const left = going.filter(({ worker }) => due.includes(ownQueue(worker.name, producer)));
     return left.filter((one) => call.waitsForOthers || !one.isInVain()).length === 0;

@@ -15,7 +15,7 @@ const take = ({ store }: TestOutbox, maxMessages = 1_000): Promise<readonly Take
 
 /** Whether a look from the marks finds something to take. */
 const hasWork = async ({ store }: TestOutbox): Promise<boolean> =>
-  (await withWork(store, [destinationQueue("there")], true)).length > 0;
+  (await withWork(store, [destinationQueue("there")], true)).queues.length > 0;
 
 const leasesOf = (effects: readonly TakenMessage[]): readonly Lease[] => [
   ...new Map(effects.map(({ lease }) => [lease.slot, lease])).values(),

@@ -73,7 +73,8 @@ export class SchemaScan {
   async #begin(schemas: readonly string[], runs: Iterable<Scanning>): Promise<void> {
     const nameOf = (schema: string): string => detourName(this.#consumer, schema);
     for (const run of runs) run.begin(schemas);
-    const kept = new Set(await withWork(inTime(this.#parts.stores.home), schemas.map(nameOf), false));
+    const { queues } = await withWork(inTime(this.#parts.stores.home), schemas.map(nameOf), false);
+    const kept = new Set(queues);
     for (const schema of schemas.filter((one) => kept.has(nameOf(one))))
       for (const run of runs) if (this.#runs.has(run)) run.isKept(schema);
   }

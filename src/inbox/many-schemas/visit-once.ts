@@ -23,7 +23,7 @@ export async function visitOnce(
   const { consumer } = run.context.name;
   const schemas = await stores.list();
   const detours = schemas.map((schema) => detourName(consumer, schema));
-  const kept = new Set(await withWork(inTime(stores.home), detours, false));
+  const kept = new Set((await withWork(inTime(stores.home), detours, false)).queues);
   const isOver = (): boolean => stopping.aborted || call.messages.isUsedUp();
 
   async function visit(schema: string): Promise<void> {
