@@ -4,6 +4,7 @@ import { columnOf, query, type StoreCore } from "../connection.ts";
 import { findByWireId } from "../explain/by-wire-id.ts";
 import type { NamedEffect } from "../history/resend-effects.ts";
 import { databaseTime } from "../replay/find-records.ts";
+import { nearKey } from "./by-key.ts";
 import { filterValues, isDelayed, matchesFields, type WaitingFilter } from "./list-waiting.ts";
 import { chunksOf } from "../../util/in-parallel.ts";
 
@@ -21,7 +22,7 @@ const isKept = `(select d.keeps_effects and d.source = coalesce($10::text, d.sou
                   order by d.producer in (w.producer, split_part(w.producer, '#', 1)) desc, d.keeps_effects desc, d.history_ms desc limit 1)`;
 
 /** Whether `w` matches, is not a resend, and has a lifetime that ends between $11 and $12. With `or`, a tenant's rows come from waiting_tenant. */
-const endsBetween = `${matchesFields} and w.source = '' and ${isKept}
+const endsBetween = `${matchesFields} and ${nearKey("$6")} and w.source = '' and ${isKept}
    and (w.state = 'ready' or w.state = 'scheduled' or w.state = 'behind') and starts_with(w.queue, '>')
    and w.expires_at >= $11::text::timestamptz and w.expires_at < $12::text::timestamptz`;
 
