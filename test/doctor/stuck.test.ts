@@ -57,6 +57,24 @@ for (const [kind, error] of Object.entries({ counts: new Error("no rates"), "doe
     assert.deepEqual(await stuck(), []);
   });
 
+test("of more failures than are listed, the oldest are, and a code finds the others", async (t) => {
+  const { store, pool } = await setUp(t);
+  await pool.query(
+    `insert into attempt (at, queue, outcome, tenant, producer, message_id, code, awaited)
+     select now() - interval '1 hour' + n * interval '1 second', $1, 'failed', '', 'shop', n,
+            case when n = 1500 then 'payload-key-missing' else 'handler-failed' end, gen_random_uuid()
+       from generate_series(1, 2000) n`,
+    [consumer],
+  );
+  const idsOf = async (code?: string): Promise<readonly number[]> =>
+    (await listFailing(store, code === undefined ? {} : { code })).map(({ messageId }) => Number(messageId));
+  assert.deepEqual(
+    await idsOf(),
+    Array.from({ length: 1_001 }, (_, at) => at + 1),
+  );
+  assert.deepEqual(await idsOf("payload-key-missing"), [1_500]);
+});
+
 test("a stored message that keeps failing is stuck, and one that asked for a delay is not", async (t) => {
   const { store, logger, inbox, admin, stuck, stuckLater } = await setUp(t);
   for (const id of ["fails", "waits", "waits too"]) await inbox.accept(message(id));

@@ -3,7 +3,7 @@ import { queryByIndex, type StoreCore } from "../connection.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { queueColumns, queueOf, type QueueFilter } from "../queue/queue-name.ts";
 import { notStored, saysKeyIsMissing } from "../sealer.ts";
-import { listFailing, mostStuck } from "../stuck/failing.ts";
+import { listFailing, oldestFailed } from "../stuck/failing.ts";
 import { queueNames } from "../stuck/queue-names.ts";
 
 /** Messages or effects whose last attempt failed because a process could not get a payload key. */
@@ -25,9 +25,7 @@ select ${queueColumns("n.queue")}, f.key_id as "keyId", f.code, count(*)::int as
  cross join lateral (
    select w.last_code as code, w.last_error as error, w.last_failed_at as at,
           case when w.last_error is distinct from $2::text then w.payload_key_id end as key_id
-     from inbox.waiting w
-    where w.queue = n.queue and w.state = 'scheduled' and w.last_code <> 'handler-deferred'
-    order by w.stored_at limit ${mostStuck + 1}) f
+     from ${oldestFailed()}) f
  group by n.queue, f.key_id, f.code
  order by n.queue, f.key_id`;
 
@@ -42,9 +40,8 @@ const lacksKey = ({ code, destination, error = "" }: Row): boolean =>
 
 /** Only the current key is needed to store a message. */
 async function unstoredRows(store: StoreCore): Promise<readonly Row[]> {
-  const unstored = (await listFailing(store)).filter(
-    ({ waitsFor, code }) => waitsFor === "sender" && code === "payload-key-missing",
-  );
+  const failing = await listFailing(store, { code: "payload-key-missing" });
+  const unstored = failing.filter(({ waitsFor }) => waitsFor === "sender");
   return [...Map.groupBy(unstored, ({ consumer }) => consumer)].map(([consumer, { length }]) => ({
     consumer,
     keyId: undefined,

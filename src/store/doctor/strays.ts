@@ -1,4 +1,4 @@
-import { queryWithoutSort, type StoreCore } from "../connection.ts";
+import { columnOf, queryByIndex, type StoreCore } from "../connection.ts";
 import type { QueueStatus } from "../queue/queue-status.ts";
 import { readRouteNames } from "../queue/route-names.ts";
 import { waitingSources } from "../queue/routes.ts";
@@ -38,11 +38,9 @@ export async function listStrays(
   const found: Stray[] = [];
   for (const { consumer, ready, scheduled, behind, quarantined } of queues) {
     if (consumer === undefined) continue;
-    const namesIn = async (sql: string): Promise<readonly string[]> =>
-      (await queryWithoutSort<{ readonly name: string }>(store, sql, [consumer])).map(({ name }) => name);
     const waiting = [
       ...(ready + scheduled > 0 ? await waitingSources(store, consumer) : []),
-      ...(behind > 0 ? await namesIn(behindSql) : []),
+      ...(behind > 0 ? await columnOf("name", queryByIndex(store, behindSql, [consumer])) : []),
     ];
     const inQuarantine = quarantined > 0 ? await quarantinedSources(store, consumer) : [];
     const areRoutesKnown = routes.all.some((route) => route.consumer === consumer);

@@ -1,6 +1,6 @@
 import { textArray } from "../array.ts";
 import { queryByIndex, type StoreCore } from "../connection.ts";
-import { awaitsEarlier, firstOfKey } from "../queue/earlier-messages.ts";
+import { awaitsEarlier, firstOfKey, longestWait } from "../queue/earlier-messages.ts";
 import { withRoutes } from "../queue/route-names.ts";
 import { mostStuck } from "../stuck/failing.ts";
 import { queueNames } from "../stuck/queue-names.ts";
@@ -18,7 +18,7 @@ export interface WaitsForEarlier {
   readonly messageId: string;
 }
 
-/** By waiting_aside and waiting_behind. Such a message is behind if an earlier one has parked their key. */
+/** By waiting_scheduled, waiting_aside and waiting_behind. Such a message is behind if an earlier one has parked their key. */
 const waitsSql = `
 select n.queue as consumer, count(*)::int as count, e.state, e.source,
        (extract(epoch from statement_timestamp() - min(w.stored_at)) * 1000)::float8 as "forMs",
@@ -26,6 +26,9 @@ select n.queue as consumer, count(*)::int as count, e.state, e.source,
   from unnest($1::text::text[]) as n (queue)
  cross join lateral (
    (select w.* from inbox.waiting w where w.queue = n.queue and ${awaitsEarlier}
+       and (select true from generate_series(0, 63) s (slot)
+             where (select min(o.due_at) from inbox.waiting o where o.queue = n.queue and o.slot = s.slot and o.state = 'scheduled')
+                   <= clock_timestamp() + ${longestWait} limit 1)
      order by w.message_key, w.tenant, w.position + 0 limit ${mostStuck + 1})
    union all
    (select w.* from (select w.* from inbox.waiting w where w.queue = n.queue and w.state = 'behind' order by w.position limit ${mostStuck + 1}) w

@@ -14,6 +14,9 @@ export const isFromOutbox = ({ producer }: { readonly producer: string }): boole
 /** Whether a row `w` is put off because of an earlier message. It may be null. */
 export const awaitsEarlier = "(w.due_at = w.put_off_until and not starts_with(w.queue, '>'))";
 
+/** Such a row is due within this time. If no row is, a search can skip `waiting_aside`, which also has all quarantined messages. */
+export const longestWait = "interval '1 minute'";
+
 const ofKey = `select o.position, o.state, o.source, o.message_id from inbox.waiting o
     where o.queue = own.name and o.message_key = w.message_key and not starts_with(o.queue, '>')`;
 
@@ -36,7 +39,7 @@ select first.*
 /** `$1`: the last message of each line. Each wait is twice as long as the last one. */
 const blockedSql = `
 select w.position::text as last, e.position::text as earlier,
-       (statement_timestamp() + least(interval '1 minute', greatest(interval '100 ms', 2 * (w.put_off_until - w.last_failed_at))))::text as due
+       (statement_timestamp() + least(${longestWait}, greatest(interval '100 ms', 2 * (w.put_off_until - w.last_failed_at))))::text as due
   from inbox.waiting w
  cross join lateral (select min(e.position) as position from (${firstOfKey("o.position <> all ($2::text::bigint[])")}) e) e
  where w.position = any ($1::text::bigint[]) and e.position is not null`;
