@@ -83,7 +83,8 @@ export function joinedTransaction(
         `${statement.text} where ${startInSeconds} = $${values.length}::text`,
         values,
       );
-      if (rows.length === 0) throw twoTransactions(caller);
+      if (rows.length === 0 && proof !== (await openTransaction(tx, caller, startInSeconds)))
+        throw twoTransactions(caller);
       role = roleIn(rows);
       return claimedFrom(statement, rows);
     } catch (error) {
