@@ -114,14 +114,12 @@ describe("an upgrade behind another transaction", { concurrency: 3 }, () => {
     await page;
   });
 
-  test("from the previous release, the script waits only for the tables that get a column", async (t) => {
+  test("from the previous release, the script waits only for the tables that get a column or an index", async (t) => {
     const { begin, blocks, script, tool } = await outdated(t, thisRelease().previous.schemaVersion);
     const tables = tablesAt(thisRelease().previous.schemaVersion).filter(
-      (table) => !["migration", "waiting", "worker", "declared_route"].includes(table),
+      (table) => !["migration", "waiting", "worker", "declared_route", "quarantine"].includes(table),
     );
-    await begin(
-      `select from ledger, seen, any_entry limit 0; lock table ${tables.join()} in row exclusive mode`,
-    );
+    await begin(`select from ledger, seen limit 0; lock table ${tables.join()} in row exclusive mode`);
     const writer = await begin("lock table waiting in row exclusive mode");
     const upgraded = tool.query(script);
     await blocks(writer);
