@@ -214,14 +214,17 @@ for (const cursor of [undefined, { batchSize: 1 }])
   });
 
 test("a handler cannot write through a method that a later Prisma adds to its driver", async (t) => {
-  const { pool, schema, inboxWith, balance } = await testOrm(t, "Prisma 8");
+  const { url, schema, inboxWith, balance } = await testOrm(t, "Prisma 8");
+  // Not the store's pool, which would refuse the write itself.
+  const pool = new pg.Pool({ connectionString: url });
+  onTestEnd(t, () => pool.end());
   const orm = await prisma8Client(schema, { pg: pool });
   const driver = Object.assign(runtimeOf(orm).driver!, {
     queryOne: ({ sql }: { sql: string }) => pool.query(sql),
     pipeline: (requests: { sql: string }[]) => pool.query(requests[0]!.sql),
   });
   const inbox = inboxWith({ orm });
-  const request = { sql: "update account set balance = 1 where id = 'a'" };
+  const request = { sql: `update ${schema}.account set balance = 1 where id = 'a'` };
   for (const [n, write] of [() => driver.queryOne(request), () => driver.pipeline([request])].entries()) {
     const { error } = await inbox.process(message(`m${n}`), write);
     assert.deepEqual([codeOf(error), await balance()], ["invalid-handler", 0]);
