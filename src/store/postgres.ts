@@ -1,6 +1,7 @@
 import { hasCode, InboxError } from "../errors.ts";
 import { storedSecretsPattern } from "../message/credential-headers.ts";
 import { echoOf, ownHidden, type Hidden } from "../message/hidden.ts";
+import { citusConnection } from "./citus-connection.ts";
 import { connectionOver, type StoreCore } from "./connection.ts";
 import { driverFor } from "./drivers/detect.ts";
 import type { Driver, DriverConnection } from "./drivers/driver.ts";
@@ -135,6 +136,7 @@ function storeIn(
 ): Store {
   const quoted = quoteSchema(schema);
   let checked = false;
+  let citus = false;
   /** The servers whose sequences were checked. A connection may not tell its server, so a lost one empties this. */
   const servers = new Set<string | undefined>();
   const forgetServers = (): void => servers.clear();
@@ -164,10 +166,10 @@ function storeIn(
       const connection = await driver.connect(timeoutMs);
       const server = connection.server?.();
       if (!server) connection.onLost(forgetServers);
-      if (servers.has(server)) return connection;
+      if (servers.has(server)) return citus ? citusConnection(connection) : connection;
       try {
         if (leads) beginInTime(connection);
-        if (!checked) await checkSchema(connection, schema);
+        if (!checked) ({ citus } = await checkSchema(connection, schema));
         const own = connectionOver(core, (text, values) => connection.query(text, values));
         await raiseSequences(own);
         if (leads) {
@@ -178,7 +180,7 @@ function storeIn(
           await beginHistories(own, core.histories, storedSecretsPattern(hidden?.redactHeaders));
         checked = true;
         servers.add(server);
-        return connection;
+        return citus ? citusConnection(connection) : connection;
       } catch (error) {
         connection.release();
         if (!hasCode(error, "57014")) throw (await core.lossBehind!(error)) ?? error;

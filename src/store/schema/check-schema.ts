@@ -1,5 +1,6 @@
 // Every store runs this check, so this file must not import the schema's SQL, which a service does not need.
 import { InboxError } from "../../errors.ts";
+import { citusColumn } from "../doctor/citus-placement.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
 import { version } from "../version.ts";
 import { absentTables, lossAmong, tablesAt, vitalTables } from "./lost-tables.ts";
@@ -24,7 +25,7 @@ export async function checkSchema(
   connection: DriverConnection,
   name: string,
   release: Versions = thisVersion,
-): Promise<void> {
+): Promise<Place> {
   const schema = quoteSchema(name);
   const place = await lookAt(connection, name);
   const loss = place.unconverted || place.atWorker ? undefined : lossAmong(name, place.absent, vitalTables);
@@ -57,6 +58,7 @@ export async function checkSchema(
       `This server is a worker of Citus, and has only a part of schema ${schema}. Connect to the coordinator.`,
     );
   }
+  return place;
 }
 
 /** Returns `schema-missing` if a schema that has passed `checkSchema` lacks any of these tables. Releases the connection. */
@@ -83,6 +85,7 @@ export interface Place {
   readonly unconverted: boolean;
   /** The tables of this release that are not there, with commas between them. Empty if no inbox was ever installed. */
   readonly absent: string;
+  readonly citus: boolean;
   /** Citus shows the tables on its workers too, but not the sequences, and each server has its own advisory locks. */
   readonly atWorker: boolean;
 }
@@ -96,7 +99,7 @@ export async function lookAt(connection: DriverConnection, name: string): Promis
             exists (select from pg_class c join pg_namespace n on n.oid = c.relnamespace
                      where n.nspname = $1::text and c.relname = 'migration') as installed,
             ${needsConversion("$1::text")} as unconverted,
-            array_to_string(${absentTables("$1::text")}, ',') as absent,
+            array_to_string(${absentTables("$1::text")}, ',') as absent, ${citusColumn},
             coalesce(current_setting('citus.version', true), '') <> ''
               and not exists (select from pg_class c join pg_namespace n on n.oid = c.relnamespace
                                where n.nspname = $1::text and c.relname = 'position') as "atWorker"`,

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { doctor, type Finding } from "../../../src/doctor/doctor.ts";
+import { query, queryByIndex, queryOften, transaction } from "../../../src/store/connection.ts";
 import { migrateSchema } from "../../../src/store/schema/install.ts";
 import { thisVersion } from "../../../src/store/schema/check-schema.ts";
 import { migrationScript } from "../../../src/store/schema/script.ts";
@@ -67,6 +68,17 @@ test(
     });
   },
 );
+
+test("a worker compiles none of the store's statements, and keeps its own setting", onCluster, async (t) => {
+  const { store, column } = await openPlace(t, { url, distributed: "schema", max: 1 });
+  const sql = "select current_setting('jit') as jit from inbox.migration limit 1";
+  const ofWorker = (): Promise<unknown> => column("select current_setting('jit') from migration limit 1");
+  assert.deepEqual(await ofWorker(), ["on"], "This test needs workers with jit = on.");
+  for (const run of [query, queryOften, queryByIndex])
+    assert.deepEqual(await run(store, sql), [{ jit: "off" }]);
+  assert.deepEqual(await transaction(store, (connection) => connection.rows(sql)), [{ jit: "off" }]);
+  assert.deepEqual(await ofWorker(), ["on"]);
+});
 
 for (const distributed of ["schema", "accounts"] as const) {
   for (const way of ["migrate", "the printed script"]) {
