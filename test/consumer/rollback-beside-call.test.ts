@@ -55,12 +55,12 @@ test("no effect is stored, cancelled or replaced after another branch has rolled
 });
 
 test("no message is stored or claimed after another branch has rolled back", async (t) => {
-  const { route, count, besideFailure } = await desk(t);
+  const { route, count, besideFailure } = await desk(t, { history: "1d" });
   for (const moment of moments) {
     await besideFailure(moment, (tx) => route.acceptInTransaction(tx, message("a")));
     await besideFailure(moment, (tx) => route.processInTransaction(tx, message("b"), () => 1));
   }
-  assert.deepEqual([await count("message"), await count("waiting")], [0, 0]);
+  assert.deepEqual([await count("message"), await count("waiting"), await count("inbox_history")], [0, 0, 0]);
 });
 
 const protect = versions({ entity: () => "account", version: () => 1 });
@@ -70,6 +70,15 @@ test("no version moves after another branch has rolled back", async (t) => {
   for (const moment of moments)
     await besideFailure(moment, (tx) => route.processInTransaction(tx, message("a"), () => 1));
   assert.equal(await count("entity where version is not null"), 0);
+});
+
+test("a route without ids runs no work on a client outside a transaction", async (t) => {
+  const { pool, route } = await desk(t, { protect });
+  const wrapper = { query: (text: string, values?: unknown[]) => pool.query(text, values) };
+  await assert.rejects(
+    route.processInTransaction(wrapper, message("a"), () => assert.fail("The work ran.")),
+    { code: "not-a-transaction" },
+  );
 });
 
 test("a version moves although the work changes how times are written", async (t) => {

@@ -63,6 +63,14 @@ export function joinedTransaction(
   const currentRole = async (): Promise<string | undefined> =>
     roleIn((await tx.query(`select ${roleColumn}`)).rows);
 
+  /** Runs a select without `from`, which does nothing and returns no row in another transaction. */
+  const ifStillOpen = ({ text, values = [] }: Statement) =>
+    tx.query(`${text} where ${startInSeconds} = $${values.length + 1}::text`, [...values, proof]);
+
+  async function checkProof(): Promise<void> {
+    if (proof !== (await openTransaction(tx, caller, startInSeconds))) throw twoTransactions(caller);
+  }
+
   /** Writes to the inbox's tables after the caller's work, and leaves the role as the work has set it. */
   async function inOwnRole<T>(write: () => Promise<T>): Promise<T> {
     if (role === undefined || role === (await currentRole())) return write();
@@ -78,13 +86,8 @@ export function joinedTransaction(
 
   async function first(statement: Statement): Promise<Claimed> {
     try {
-      const values = [...statement.values!, proof];
-      const { rows } = await tx.query(
-        `${statement.text} where ${startInSeconds} = $${values.length}::text`,
-        values,
-      );
-      if (rows.length === 0 && proof !== (await openTransaction(tx, caller, startInSeconds)))
-        throw twoTransactions(caller);
+      const { rows } = await ifStillOpen(statement);
+      if (rows.length === 0) await checkProof();
       role = roleIn(rows);
       return claimedFrom(statement, rows);
     } catch (error) {
@@ -97,6 +100,8 @@ export function joinedTransaction(
   return {
     async prove() {
       proof = await openTransaction(tx, caller, startInSeconds);
+      // A route without ids makes no claim before the work.
+      if (tx.status?.() !== "open") await checkProof();
     },
     async rememberRole() {
       role ??= await currentRole();
@@ -125,8 +130,8 @@ export function joinedTransaction(
       if (moved.length < moves.length) throw new InboxError("busy", overtaken);
     },
     keepResults: (results) => inOwnRole(() => keepResults(own, name.consumer, results)),
-    keepHistory: ({ text, values }) =>
-      inOwnRole(async () => ({ ...(await tx.query(text, values)), command: "SELECT" })),
+    keepHistory: (statement) =>
+      inOwnRole(async () => ({ ...(await ifStillOpen(statement)), command: "SELECT" })),
     findResults: (digests) => findResults(own, name.consumer, digests),
     parked: (messages) => findParked(own, name.consumer, messages),
     storeBehind: (messages) => storeBehind(own, name, "claims", messages),
