@@ -28,9 +28,9 @@ const reportedFailure =
 
 /**
  * Looks into the result of `sent(result)`. Waits for a call that is still running, and does not take a failed response or a reported error for success.
- * `bodyUntil` comes from `bodyDeadline`.
+ * `bodyUntil` comes from `bodyDeadline`. `isSorted`: the function has answered the failed entries of its batch itself.
  */
-export async function confirmed(answer: Answer, bodyUntil: number): Promise<Answer> {
+export async function confirmed(answer: Answer, bodyUntil: number, isSorted = false): Promise<Answer> {
   if (!isSent(answer) || answer.result === undefined) return answer;
   let result: unknown = answer.result;
   try {
@@ -39,14 +39,20 @@ export async function confirmed(answer: Answer, bodyUntil: number): Promise<Answ
   } catch (error) {
     return answerOfError(error);
   }
-  if (isAnswer(result)) return confirmed(result, bodyUntil);
+  if (isAnswer(result)) return confirmed(result, bodyUntil, isSorted);
   const isFulfilled = (one: unknown): boolean => property(one, "status") === "fulfilled";
   const parts = [result].flat().map((one) => (isFulfilled(one) ? property(one, "value") : one));
   const failed = parts.find((one) => failedStatusOf(one) !== undefined);
   if (failed === undefined) {
     const responses = parts.filter((one): one is object => statusOf(one) !== undefined);
-    const bodies = await Promise.all(responses.map((one) => readBody(one, bodyUntil)));
-    if (parts.some(reportsFailure) || bodies.some(bodyReportsFailure))
+    const bodies = await Promise.all(
+      responses.filter((one) => hasTellingBody(statusOf(one)!)).map((one) => readBody(one, bodyUntil)),
+    );
+    if (
+      parts.some(reportsFailure) ||
+      bodies.some(bodyReportsFailure) ||
+      (!isSorted && parts.some(refusesEntries))
+    )
       return freeingKey(doubtful(reportedFailure));
     return result === answer.result ? answer : { ...answer, result };
   }
@@ -56,6 +62,9 @@ export async function confirmed(answer: Answer, bodyUntil: number): Promise<Answ
   if (mayMeanDone.includes(status)) return freeingKey({ ...doubtful(text), status });
   return unproven(again(new Error(text), { status }));
 }
+
+/** Whether a success may still report a failure in its body. That of a 201 is what was created, which may have any field. */
+export const hasTellingBody = (status: number): boolean => status < 300 && status !== 201;
 
 /** Whether the body of a response reports a failure. It is parsed, or it is a text that may be JSON. */
 export const bodyReportsFailure = (body: unknown): boolean =>
@@ -69,15 +78,20 @@ function reportsFailure(value: unknown): boolean {
   const { data, error, errors, reason, success, status, response } = value as Record<string, unknown>;
   if (isError(value) || (status === "rejected" && isError(reason))) return true;
   if (success === false || property(value, "ok") === false || failedStatusOf(response)) return true;
-  if (refusesEntries(value) || [value, data].some(hasUserErrors)) return true;
-  if (!error && !(isError(errors) || (errors && hasAny(errors)))) return false;
+  if ([value, data].some(hasUserErrors)) return true;
+  if (success === true || property(value, "ok") === true || ![error, errors].some(isReported)) return false;
   if ("data" in value) return !Array.isArray(data) && !hasAny(data);
   return "jsonrpc" in value || Object.keys(value).every((name) => describesError.includes(name));
 }
 
+/** Some APIs always send an error: an empty one, or one whose code says that all is well. */
+const isReported = (error: unknown): boolean =>
+  isError(error) ||
+  (Boolean(error) && hasAny(error) && !/^(?:0|ok|success)$/i.test(String(property(error, "code"))));
+
 /** The batch calls of SQS, SNS, EventBridge, Kinesis and Firehose succeed, and report the entries that they have refused. */
-const refusesEntries = (result: object): boolean =>
-  "$metadata" in result &&
+const refusesEntries = (result: unknown): boolean =>
+  property(result, "$metadata") !== undefined &&
   (hasAny(property(result, "Failed")) ||
     ["FailedEntryCount", "FailedRecordCount", "FailedPutCount"].some(
       (name) => Number(property(result, name)) > 0,

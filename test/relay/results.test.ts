@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createAdmin } from "../../src/operate/admin.ts";
 import { createRelay } from "../../src/relay/create-relay.ts";
-import { again, sent } from "../../src/relay/answer.ts";
+import { again, refused, sent } from "../../src/relay/answer.ts";
 import type { Destination } from "../../src/relay/destination.ts";
 import type { Effect } from "../../src/relay/effect.ts";
 import type { DeclaredResult } from "../../src/relay/result.ts";
@@ -110,6 +110,10 @@ const successes: Readonly<Record<string, unknown>> = {
   "all fulfilled": [{ status: "fulfilled", value: { id: "m1" } }],
   redirected: new Response(null, { status: 303 }),
   no: false,
+  "empty error": { success: true, data: null, error: [] },
+  "error code 0": { error: { code: 0, message: "success" } },
+  "error code ok": { data: {}, error: { code: "ok" } },
+  created: { status: 201, headers: {}, data: { id: 1, success: false } },
   "whole sqs batch": { $metadata: {}, Successful: [{ Id: "1" }], Failed: [] },
   "all events put": { $metadata: {}, FailedEntryCount: 0 },
   "no user errors": { data: { refundCreate: { refund: { id: "1" }, userErrors: [] } } },
@@ -152,4 +156,21 @@ test("a client's own result does not compile as a declared result", () => {
   // @ts-expect-error So may this.
   const now: () => DeclaredResult = () => false;
   assert.equal([...fit, silent, later, now].length, 5);
+});
+
+test("a batch whose function has refused the failed entries itself sends the others", async (t) => {
+  const place = await testOutbox(t);
+  await place.commit((client) =>
+    place.outbox.sendAll(
+      client,
+      ["good", "bad"].map((id) => effect(id, { key: "k" })),
+    ),
+  );
+  const result = { $metadata: {}, Successful: [{ Id: "good" }], Failed: [{ Id: "bad" }] };
+  const there: Destination = {
+    deliverBatch: async (all) => all.map(({ id }) => (id === "bad" ? refused("no") : sent(result))),
+  };
+  await startRelay(t, place, { there }, { logger: keepLog().logger });
+  const attempts = await until(place.attempts, (all) => all.length === 2);
+  assert.ok(attempts.includes("good: sent"), attempts.join());
 });
