@@ -1,4 +1,5 @@
 import { unlessThrown } from "../errors.ts";
+import { property } from "../message/property.ts";
 import { changesData } from "../util/sql-text/statement-kind.ts";
 import { hasMethods } from "./orm-kind.ts";
 
@@ -9,15 +10,20 @@ export interface DbCall {
   result?: unknown;
 }
 
-/** Methods of Drizzle, Kysely and Prisma that always lead to a statement. Prisma's `createMany` sends none for an empty list. */
+/** Methods of Drizzle, Kysely and Prisma that always lead to a statement. Those that take many rows send none without data. */
 const writeMethod =
-  /^(?:insert|update|delete|execute|insertInto|updateTable|deleteFrom|mergeInto|create|upsert|\$executeRaw(?:Unsafe)?)$/;
+  /^(?:insert|update|delete|execute|insertInto|updateTable|deleteFrom|mergeInto|create|upsert|deleteMany|\$executeRaw(?:Unsafe)?)$/;
+
+const startsWrite = /^\s*(?:insert|update|delete|merge)\s/i;
 
 /** Whether a call has built a write. Ask when the handler has ended, because Knex's builders change in place. */
 export function buildsWrite({ method, args: [first], result }: DbCall): boolean {
   const builder = Object(result) as { toSQL(): { readonly sql?: unknown } };
   if (hasMethods(builder, "toSQL")) return changesData(String(unlessThrown(() => builder.toSQL().sql)));
-  // A template of postgres.js.
-  if (method === undefined) return Array.isArray(first) && "raw" in first && changesData(first.join("$1"));
+  // A template of postgres.js may be a fragment, such as `do nothing`.
+  if (method === undefined)
+    return Array.isArray(first) && "raw" in first && startsWrite.test(String(first[0]));
+  if (/^(?:create|update)Many/.test(String(method)))
+    return Object.values(Object(property(first, "data")) as object).some((one) => one !== undefined);
   return writeMethod.test(String(method));
 }

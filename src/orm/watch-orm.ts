@@ -56,12 +56,12 @@ export function watchOrm(orm: object, kind: OrmKind): void {
 }
 
 /** The same `db`, which tells when it is used. */
-export const noticing = (db: object, tx: HandlerWatch): object =>
+export const noticing = (db: object, tx: HandlerWatch, models = new Map<unknown, object>()): object =>
   new Proxy(db, {
     get(target, name) {
       tx.touches();
       const value: unknown = Reflect.get(target, name, target);
-      if (isPrismaModel(value)) return noticing(value, tx);
+      if (isPrismaModel(value)) return models.getOrInsertComputed(name, () => noticing(value, tx));
       if (typeof value !== "function" || name === "constructor") return value;
       // Kysely's methods need the real object. Unlike `bind`, a proxy keeps the members of a function, such as those of `db.fn`.
       return new Proxy(value, {

@@ -15,7 +15,10 @@ import { testOrm } from "./test-orm.ts";
 const account = pgTable("account", { id: text().primaryKey(), balance: integer().notNull() });
 type Kysely = Transaction<{ account: { id: string; balance: number } }>;
 interface Prisma {
-  readonly account: Record<"update" | "create" | "createMany" | "upsert", (args: object) => Promise<unknown>>;
+  readonly account: Record<
+    "update" | "updateMany" | "deleteMany" | "create" | "createMany" | "upsert",
+    (args: object) => Promise<unknown>
+  >;
   $executeRaw(text: TemplateStringsArray): Promise<number>;
 }
 type Calls = readonly ((db: never) => unknown)[];
@@ -65,11 +68,17 @@ const subjects: Partial<Record<SubjectName, { forgotten: Calls; correct: Calls }
     forgotten: [
       (db: Prisma) => void db.account.update({ where: { id: "a" }, data: { balance: 7 } }),
       (db: Prisma) => void db.account.create({ data: { id: "new" } }),
+      (db: Prisma) => void db.account.createMany({ data: [{ id: "new" }] }),
+      (db: Prisma) => void db.account.updateMany({ data: { balance: 7 } }),
+      (db: Prisma) => void db.account.deleteMany({}),
       (db: Prisma) => void db.$executeRaw`update account set balance = 7`,
     ],
     correct: [
       (db: Prisma) => db.account.update({ where: { id: "a" }, data: { balance: 7 } }),
       (db: Prisma) => db.account.createMany({ data: [] }),
+      (db: Prisma) => db.account.updateMany({ data: { balance: undefined } }),
+      (db: Prisma) => db.account.deleteMany({ where: { id: { in: [] } } }),
+      (db: Prisma) => assert.equal(db.account, db.account),
       (db: Prisma) => db.account.upsert({ where: { id: "a" }, create: { id: "a" }, update: {} }),
     ],
   },
@@ -104,5 +113,5 @@ test("postgres.js: a write that is never sent fails its message, and an unused f
   const forgotten = await run("forgotten", (db) => void db`update account set balance = ${7}`);
   assert.match(String(forgotten.error), /did not send it/);
   assert.equal((await run("sent", (db) => db`update account set balance = ${7}`)).outcome, "applied");
-  assert.equal((await run("fragment", (db) => void db`and balance > ${7}`)).outcome, "applied");
+  assert.equal((await run("fragment", (db) => void db`do nothing`)).outcome, "applied");
 });
