@@ -9,7 +9,7 @@ import { alteredBy, missingTables, missingUpgrades, newFunctions, noteVersions }
 import { keepPlacement } from "./citus.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
 import { lossAmong, tablesAt } from "./lost-tables.ts";
-import { thisRelease, type Release } from "./release.ts";
+import { thisRelease, type Release, type Upgrade } from "./release.ts";
 import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema, schemaFlag } from "./schema-name.ts";
 import { migrationScript, type ScriptOptions } from "./script.ts";
@@ -162,8 +162,7 @@ async function raiseVersion(
   const isNew = installed === 0 && !place.unconverted;
   const missing = isNew ? [] : release.upgrades.filter(({ version }) => version > installed);
   // Only the previous release may be running. Stopping short of its version would leave it a schema without its functions.
-  // So would stopping after an upgrade that drops those which its other functions call.
-  const mayStop = installed >= release.previous.schemaVersion && missing[0]?.name !== "inner-functions";
+  const mayStop = installed >= release.previous.schemaVersion;
   const isPart = given.isStepwise && missing.length > 1 && mayStop;
   const upgrades = isPart ? missing.slice(0, 1) : missing;
   const to = isPart ? upgrades[0]!.version : release.schemaVersion;
@@ -178,7 +177,13 @@ async function raiseVersion(
     [...new Set(upgrades.flatMap(alteredBy))].map((table) => `${schema}.${table}`),
     given.lockMs,
   );
-  if (upgrades.length > 0) await run(missingUpgrades(upgrades));
+  // The previous release's functions call those that such an upgrade drops, so it waits for the step that replaces them all.
+  const dropsCalled = ({ name }: Upgrade): boolean => name === "inner-functions";
+  const passed = release.upgrades.filter(
+    ({ version }) => version > release.previous.schemaVersion && version <= installed,
+  );
+  if (!isPart) await run(...passed.filter(dropsCalled).flatMap(({ statements }) => statements));
+  if (upgrades.length > 0 && !(isPart && upgrades.every(dropsCalled))) await run(missingUpgrades(upgrades));
   await convert(run, converting?.afterUpgrades, given);
   if (!isPart) await run(newFunctions(release));
   await run(noteVersions(release, to));
