@@ -11,6 +11,7 @@ import {
 import { runHere } from "../cli/in-process.ts";
 import { project } from "../cli/project.ts";
 import { shop } from "../consumer/support.ts";
+import { inTransaction } from "../outbox/support.ts";
 import { ann, email, leftIn } from "./erase-support.ts";
 
 const bob = "bob@example.com";
@@ -249,6 +250,42 @@ test("an erasure by key is complete if only a route with a history has effects",
   await relay();
   assert.deepEqual([(await erase(byKey)).code, await left()], [0, []]);
 });
+
+test("an erasure by key is complete if a history has the message of each effect with its own id", async (t) => {
+  const { orders, other, relay, erase, left } = await receipts(t, {}, { history: "7d" }, plain);
+  for (const one of [order("17", email), order("18", bob)]) await orders.process(one);
+  await relay();
+  assert.deepEqual([(await erase(byKey)).code, await left()], [0, []]);
+  await other.process({ ...order("19", email), key: "17" });
+  assert.match((await erase(byKey)).stderr, unsearched);
+});
+
+for (const [kept, mail, code, routes] of [
+  ["has a history of its effects", { history: "7d" }, 0],
+  ["has not sent another key's effect", { deliver: () => Promise.reject(new Error("busy")) }, 0],
+  ["keeps an answer without its effect's key", {}, 3],
+  ["has had a route", { history: "7d" }, 3, { orders: sends({ id: "earlier" }) }],
+] as const)
+  test(`an erasure by key ends with ${code} if a consumer without routes ${kept}`, async (t) => {
+    const { options, closing, pool, url } = await shop(t);
+    const destinations = { mail: { deliver: () => sent("250 accepted"), ...mail } };
+    const consumer = closing(
+      defineConsumer({ ...options, name: "shop", routes: routes as never, destinations }),
+    );
+    if (routes) await consumer.route("orders" as never).process(order("17", email));
+    await inTransaction(pool, (tx) =>
+      consumer.outbox.send(tx, { destination: "mail", id: "receipt/18", key: "18", json: { bob } }),
+    );
+    await consumer.runDue({ timeLimitMs: 3_000 });
+    assert.ok(((await pool.query("select from inbox.attempt")).rowCount ?? 0) > 0);
+    const { inbox, module } = project(t, url);
+    const sender = module(
+      "shop",
+      'defineConsumer({ name: "shop", pool, destinations: { mail: { deliver() {} } } })',
+    );
+    const said = await inbox(code, `erase --module ${sender} --key 17 --at-most 1 --why asked`);
+    assert.equal(unsearched.test(said), code === 3);
+  });
 
 test("an erasure refuses a misspelt tenant, but not one of which only ids are left", async (t) => {
   const { other, erase } = await receipts(t, {}, {}, plain);

@@ -28,11 +28,8 @@ export async function eraseBySearch(io: Io, options: SearchOptions): Promise<voi
     const plan = await planErase(stores, consumer, { text, key, tenant });
     const { matched: count } = plan;
     const searched = plan.places.map(([place]) => place.store);
-    if (
-      tenant &&
-      count === 0 &&
-      !(await isStoredName(searched, { kind: "tenant", name: tenant, inLedger: true }))
-    )
+    const isKnown = (name: string) => isStoredName(searched, { kind: "tenant", name, inLedger: true });
+    if (tenant && count === 0 && !(await isKnown(tenant)))
       throw new UsageError(`No tenant ${JSON.stringify(tenant)} is known here. Nothing was erased.`);
     const fit = counted(count, "message matches", "messages match");
     const [choice, withSchema] = [{ ...options, effects: options.effect }, plan.places.length > 1];

@@ -287,24 +287,33 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
 }
 
 const otherConsumersSql = `select k.consumer from inbox.retention k where k.consumer not ${among("$1", "text")}`;
+const ofRoutes = `from inbox.declared_route d where d.consumer ${among("$2", "text")}`;
 
-/** Scans, until it finds such a row. An effect with an id of its own does not name its message, so only its time tells. */
+/**
+ * By scans. An effect with an id of its own does not name its message, so only its time tells: the histories were whole
+ * then, or have all messages of its transaction. If a consumer has never had a route (`$4`), only an effect's own key counts.
+ */
 const withoutKeySql = `
-select from (select e.consumer as queue, null as producer, null as id, e.digest, e.answered_at as at from inbox.response e
-             union all select e.queue, e.producer, e.message_id, coalesce(e.digest, e.awaited), e.at from inbox.attempt e where ${hasAnswer}
-             union all select e.queue, e.producer, e.message_id, e.digest, e.stored_at from inbox.waiting e where starts_with(e.queue, '>') and ${hasBody}
-             union all select b.queue, e.producer, e.id, null, b.requested_at
+select coalesce(f.requested_at, e.at) from (select e.consumer as queue, null as producer, null as id, e.digest, e.answered_at as at, false as has_key from inbox.response e
+             union all select e.queue, e.producer, e.message_id, coalesce(e.digest, e.awaited), e.at, false from inbox.attempt e where ${hasAnswer}
+             union all select e.queue, e.producer, e.message_id, e.digest, e.stored_at, true from inbox.waiting e where starts_with(e.queue, '>') and ${hasBody}
+             union all select b.queue, e.producer, e.id, null, b.requested_at, true
                          from inbox.effect_bundle b cross join unnest(b.producers::text[], b.ids::text[]) as e (producer, id)
-             union all select e.consumer, e.producer, e.message_id, e.digest, e.handled_at from inbox.inbox_history e
+             union all select e.consumer, e.producer, e.message_id, e.digest, e.handled_at, true from inbox.inbox_history e
                         where e.consumer >= '>' and e.consumer < '?' and e.headers is not null) e
   left join inbox.effect f on f.digest = e.digest
- where coalesce(f.requested_at, e.at) <= (select coalesce(max(${unkeptTo}), 'infinity') from inbox.declared_route d where d.consumer ${among("$2", "text")})
+ where coalesce(f.requested_at, e.at) <= (select coalesce(max(${unkeptTo}), 'infinity') ${ofRoutes})
    and (e.queue ${among("$1", "text")} or starts_with(e.queue, '>') and e.producer not in (${otherConsumersSql}))
    and not exists (select from unnest($3::text::uuid[]) o (digest) where o.digest = e.digest)
    and not exists (select from inbox.message m where m.digest = e.digest and m.processed_at is null offset 0)
    and not exists (select from inbox.inbox_history h
                     where h.digest = case when starts_with(e.queue, '>') then substring(e.id from '^([0-9a-f]{32})-[0-9]+$')::uuid else e.digest end offset 0)
- limit 1`;
+   and not ($4::boolean and not exists (select ${ofRoutes}) and not exists (select from inbox.ledger m where m.consumer ${among("$1", "text")})
+            and (e.has_key or exists (select from inbox.inbox_history h where h.digest = e.digest offset 0)
+                 or exists (select from inbox.waiting w where w.position = f.position and w.digest = e.digest offset 0)))
+except select m.processed_at from inbox.ledger m left join inbox.inbox_history h on h.digest = m.digest and h.outcome = 'applied'
+        where m.consumer ${among("$1", "text")} and exists (select ${ofRoutes} and d.history_ms is not null)
+        group by 1 having bool_and(h.digest is not null) limit 1`;
 
 /** Whether a search for a key has passed over a response, an error or an effect, because no history has its message. `own`: the consumer's names. */
 export async function hasRowsWithoutKey(
@@ -313,7 +322,8 @@ export async function hasRowsWithoutKey(
   found: Matches,
 ): Promise<boolean> {
   const matched = hexArray(digestsOf([...found.messages.values(), ...found.effects.values()]));
-  return (await query(store, withoutKeySql, [textArray(names), textArray(own), matched])).length > 0;
+  const values = [textArray(names), textArray(own), matched, store.routes?.length === 0];
+  return (await query(store, withoutKeySql, values)).length > 0;
 }
 
 /** Yields the effects in the histories of destinations. It leaves out those of other consumers, as `rowsSql` does. */
