@@ -118,20 +118,21 @@ test("a correction ends with 3 if its file lacks a message of --applied-by, but 
 const bank = 'format: formats.json({ producer: "bank", idPath: "/id" }),';
 
 for (const { other, history, refund, declares = "", ofPart = 3 } of [
-  { other: "has taken nothing" },
   { other: "has a history", history: "refunds", refund: "shop" },
   { other: "lacks the history that this route has", history: "orders", refund: "shop" },
   { other: "names another producer", refund: "bank", declares: bank },
   { other: "may have applied the missing message", refund: "shop", ofPart: 0 },
 ])
   test(`a correction of one route ends with ${ofPart} for half of its messages, and with 0 for all, if the other route ${other}`, async (t) => {
-    const { open, inbox, correct, shop, file, module } = await correcting(t);
+    const { open, inbox, correct, shop, file, module, pool } = await correcting(t);
     const route = (name: string) => ({ ...(history === name && { history: "30d" }), handler() {} });
     const consumer = open({ orders: route("orders"), refunds: route("refunds") });
-    if (refund) await consumer.route("refunds").process(order("r", { producer: refund }));
+    await consumer.route("refunds").process(order("r", { producer: refund }));
     for (const id of ["a", "b"])
       await consumer.route("orders").process(order(id, { payload: lineOf(id).trim() }));
     await consumer.close();
+    // A process may end before it has added to the tally.
+    await pool.query("delete from inbox.route_tally");
     const routes = `routes: { orders: { ${format}, handler() {} }, refunds: { ${declares} handler() {} } }`;
     const several = module("several", `defineConsumer({ name: "shop", pool, ${routes} })`);
     const from = (...ids: string[]): string =>

@@ -126,13 +126,12 @@ export interface RouteSources {
 
 /**
  * An id does not name its route, but a history does. Without a history row, a message counts if the correction has met its producer, and
- * no other route can have applied it: that route has never taken a message, is `apart`, or has a history of that time.
+ * no other route can have applied it: that route is `apart`, or has a history of that time.
  */
 const isOfRoute = `coalesce(
   (select h.source ${among("$4", "text")} from inbox.inbox_history h where h.digest = m.digest),
   m.processed_at > (select coalesce(max(${unkeptTo}), '-infinity') from inbox.declared_route d
-                     where d.consumer = $1::text and d.source not ${among("$5", "text")}
-                       and d.source in (select t.source from inbox.route_tally t where t.consumer = $1::text and t.outcome in ('taken', 'applied')))
+                     where d.consumer = $1::text and d.source not ${among("$5", "text")})
   and m.producer = any (array(select distinct c.producer from inbox.ledger c where c.consumer = $2::text)))`;
 
 /** By scans of the ledger. */
@@ -146,21 +145,12 @@ select count(*)::float8 from (
 /** How many messages these versions of the consumer `of` have applied, and the correction `consumer` has not. With `route`, only those that must be its own. */
 export const countUncorrected = (
   store: StoreCore,
-  {
-    of,
-    consumer,
-    route,
-  }: {
-    readonly of: string | undefined;
-    readonly consumer: string;
-    readonly route?: RouteSources | undefined;
-  },
+  { of, consumer }: { readonly of: string | undefined; readonly consumer: string },
   versions: readonly string[],
+  route?: RouteSources,
 ): Promise<number> => {
-  const lists = route ? [versions, route.own, [...route.own, ...route.apart]] : [versions];
-  return onlyValue(
-    query(store, uncorrectedSql(route ? isOfRoute : "true"), [of, consumer, ...lists.map(textArray)]),
-  );
+  const lists = (route ? [versions, route.own, [...route.own, ...route.apart]] : [versions]).map(textArray);
+  return onlyValue(query(store, uncorrectedSql(route ? isOfRoute : "true"), [of, consumer, ...lists]));
 };
 
 /** The time of the database. */

@@ -45,7 +45,7 @@ export const routeOperations: Operations = {
   "count what a correction has left": ({ store }) =>
     Promise.all(
       [undefined, { own: ["orders"], apart: [] }].map((route) =>
-        countUncorrected(store, { of: "given-up", consumer: "given-up#fix", route }, ["1"]),
+        countUncorrected(store, { of: "given-up", consumer: "given-up#fix" }, ["1"], route),
       ),
     ),
   "wait for an earlier message": async ({ inboxWith, admin, column }) => {
