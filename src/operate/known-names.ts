@@ -13,11 +13,8 @@ import { showList, showValue } from "../util/show-value.ts";
  */
 export async function refuseUnknown(
   store: StoreCore,
-  { kind, name }: { readonly kind: NameKind; readonly name: string },
-  {
-    schemas = [],
-    readsIds,
-  }: { readonly schemas?: readonly string[] | undefined; readonly readsIds?: boolean } = {},
+  { kind, name, meant }: Readonly<{ kind: NameKind; name: string; meant?: string | undefined }>,
+  { schemas = [], readsIds }: Readonly<{ schemas?: readonly string[] | undefined; readsIds?: boolean }> = {},
 ): Promise<void> {
   if (kind === "code" && Object.hasOwn(errorCatalogue, name)) return;
   const listed = new Set<string>();
@@ -36,5 +33,6 @@ export async function refuseUnknown(
   const known = others.length === 0 ? "" : ` There are: ${showList(others, 20)}.`;
   const isDeclared = ["consumer", "destination", "route", "producer", "version"].includes(kind);
   const advice = isDeclared ? " If it is new, give the --module that declares it." : "";
-  throw invalidOption(`No ${kind} ${showValue(name)} is known here.${known}${advice}`);
+  const more = meant === undefined ? known + advice : ` Did you mean ${showValue(meant)}?`;
+  throw invalidOption(`No ${kind} ${showValue(name)} is known here.${more}`);
 }

@@ -187,7 +187,7 @@ test("with many schemas, a name that one tenant knows holds for all, and any oth
   for (const schemas of ["tenant_*", "tenant_a", "inbox", "tenant_a,tenant_b"]) {
     await inbox(0, `waiting --retry-now --consumer shop --route orders --producer bank --schema ${schemas}`);
     await inbox(0, `waiting --retry-now --tenant b --schema ${schemas}`);
-    for (const name of ["--consumer", "--route", "--producer", "--destination", "--tenant", "--type"])
+    for (const name of ["--consumer", "--route", "--producer", "--destination"])
       assert.match(await inbox(2, `waiting --retry-now ${name} typo --schema ${schemas}`), /is known here/);
   }
 });
@@ -201,33 +201,53 @@ const changes = [
   "quarantine discard --dry-run",
 ];
 
-test("a change refuses a type or a tenant that has left no trace, but not one that only matches nothing", async (t) => {
+test("a change refuses a type or a tenant that is one slip from a stored one, and no other", async (t) => {
   const { url, open, admin } = await releases(t);
   const destinations = { email: { history: "30d", deliver: async () => sent() } };
   const shop = open({ orders: { history: "30d", handler() {} } }, { destinations });
-  await shop.route("orders").process(order("a", { tenant: "acme" }));
+  await shop.route("orders").process(order("a", { tenant: "shop-de1", type: "order.created" }));
   await shop.runDue({ timeLimitMs: 10_000 });
   const { inbox } = project(t, url);
-  const typos = [
-    ...changes.flatMap((line) => [`${line} --type typo`, `${line} --tenant typo`]),
-    ...[
-      `${changes[1]} --key typo`,
-      `${changes[1]} --id typo`,
-      `${changes[2]} typo`,
-      `${changes[4]} --message-id typo`,
-    ],
-  ];
-  for (const line of typos) assert.match(await inbox(2, line), /No \w+ "typo" is known here\.$/m);
+  for (const line of changes) {
+    for (const type of ["order.craeted", "order.creted", "Order.Created"])
+      assert.match(
+        await inbox(2, `${line} --type ${type}`),
+        /is known here\. Did you mean "order\.created"\?/,
+      );
+    assert.match(
+      await inbox(2, `${line} --tenant shopde1`),
+      /"shopde1" is known here\. Did you mean "shop-de1"/,
+    );
+  }
+  for (const flag of ["--key", "--id"])
+    assert.match(await inbox(2, `${changes[1]} ${flag} typo`), /No \w+ "typo" is known here\.$/m);
   assert.deepEqual(await admin.decisions(), []);
-  for (const line of changes) await inbox(0, `${line} --type paid --tenant acme`);
-  for (const line of [`${changes[0]} --key other`, `${changes[1]} --key k --id a`, "waiting --type typo"])
+  await inbox(0, `${changes[1]} --key k --id a`);
+  for (const line of changes)
+    for (const filter of ["order.created --tenant shop-de1", "order.updated --tenant shop-dk1"])
+      await inbox(0, `${line} --type ${filter}`);
+  for (const line of [`${changes[0]} --tenant shop-de12`, "waiting --type order.craeted"])
     await inbox(0, line);
+});
+
+test("a change ends with 0 if nothing waits and no history is kept", async (t) => {
+  const { url, open } = await releases(t);
+  const handler: MessageHandler = ({ type }, { outbox }) =>
+    void outbox.send({ destination: "email", type, json: {} });
+  const shop = open({ orders: { handler } }, { destinations: { email: { deliver: async () => sent() } } });
+  await shop.route("orders").process(order("a", { type: "paid" }));
+  await shop.runDue({ timeLimitMs: 10_000 });
+  const { inbox } = project(t, url);
+  assert.match(await inbox(0, `${changes[0]} --type paid`), /0 waiting effects match/);
+  for (const line of changes.filter((one) => !one.startsWith("history")))
+    await inbox(0, `${line} --type paid --tenant quiet`);
+  for (const line of [`${changes[2]} later`, `${changes[4]} --message-id later`]) await inbox(0, line);
 });
 
 test("a type is known through an earlier cancellation, a bundle or byType", async (t) => {
   const { url, open, pool } = await releases(t);
   const handler: MessageHandler = ({ type }, { outbox }) => {
-    for (let n = 0; n < (type === "bundled" ? 40 : 1); n++)
+    for (let n = 0; n < (type === "reminders" ? 40 : 1); n++)
       outbox.send({ destination: "email", type, json: {} });
   };
   const shop = open({ orders: { handler } }, { destinations: { email: { deliver: async () => sent() } } });
@@ -235,13 +255,12 @@ test("a type is known through an earlier cancellation, a bundle or byType", asyn
   const { inbox, module } = project(t, url);
   assert.match(await inbox(0, `${changes[0]} --type reminder`), /Cancelled: 1/);
   await pool.query("delete from inbox.waiting");
-  await shop.route("orders").process(order("b", { type: "bundled" }));
-  for (const filter of ["--type reminder", "--type bundled --key other"])
+  await shop.route("orders").process(order("b", { type: "reminders" }));
+  for (const filter of ["--type reminder", "--type reminders --key other"])
     assert.match(await inbox(0, `${changes[0]} ${filter}`), /0 waiting effects match/);
-  await inbox(2, `${changes[0]} --type bundle`);
-  const routes = "routes: { orders: { handler: byType({ refund() {} }, { others() {} }) } }";
-  await inbox(
-    0,
-    `${changes[2]} --type refund --module ${module("shop", `defineConsumer({ name: "shop", pool, ${routes} })`)}`,
-  );
+  await inbox(2, `${changes[0]} --type remindres`);
+  const routes = "routes: { orders: { handler: byType({ refund() {}, refunds() {} }, { others() {} }) } }";
+  const line = `${changes[2]} --module ${module("shop", `defineConsumer({ name: "shop", pool, ${routes} })`)}`;
+  await inbox(0, `${line} --type refund`);
+  assert.match(await inbox(2, `${line} --type refnud`), /Did you mean "refund"/);
 });

@@ -3,7 +3,7 @@ import { cancelGaps, noFilterText, planCancel, type CancelSearch } from "../../o
 import { createRedaction } from "../../operate/redact.ts";
 import { confirmAtMost, deciderOf, type DecisionOptions, type Opened } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { refuseUnknownValues } from "../flags/named.ts";
+import { refuseMisspelt } from "../flags/named.ts";
 import type { Io } from "../io.ts";
 import { cell, counted } from "../output/table.ts";
 import { printWaiting } from "../output/waiting-rows.ts";
@@ -31,12 +31,12 @@ export async function cancelByFilter(
   { store, config }: Opened,
   options: CancelOptions,
 ): Promise<void> {
-  const { destination, type, tenant, atMost, dryRun, json } = options;
+  const { destination, atMost, dryRun, json } = options;
   const reader = { store, redaction: createRedaction(config) };
   const search = { ...pick(options, searchFields), destination };
   const plan = await planCancel(reader, search, { atMost: dryRun ? 0 : atMost });
   const { matched: count, examples } = plan.preview;
-  if (count === 0) await refuseUnknownValues(io, store, { type, tenant });
+  if (count === 0) await refuseMisspelt(io, store, options);
   const fit = counted(count, "waiting effect matches", "waiting effects match");
   const gaps = cancelGaps(plan.preview);
   io.say(`Destination: ${cell(destination)}. Filter: ${filterText(plan.search)}.`);

@@ -16,7 +16,7 @@ import {
 } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { duration, time, wholeNumber } from "../flags/options.ts";
-import { refuseUnknownValues } from "../flags/named.ts";
+import { refuseMisspelt } from "../flags/named.ts";
 import type { Io } from "../io.ts";
 import { counted } from "../output/table.ts";
 
@@ -114,8 +114,8 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
     io.end(exitCodes.foundSomething);
   const count = previews.reduce((sum, { matched }) => sum + matched, 0);
   // The id under which a tenant's effect was sent is not stored.
-  const values = { type, tenant, key: storableKey(key), id: digestIn(id) ? undefined : id };
-  if (count === 0) await refuseUnknownValues(io, opened.store, values);
+  const inHistory = { key: storableKey(key), id: digestIn(id) ? undefined : id };
+  if (count === 0) await refuseMisspelt(io, opened.store, options, inHistory);
   const fit = `${counted(count, "effect", "effects")} can be ${options.renew === undefined ? "sent again" : "renewed"}`;
   if (count > 0 && (!dryRun || atMost !== undefined))
     await confirmAtMost(io, atMost, { fit, count, verb: "resend", refused: "Nothing was queued." });

@@ -5,7 +5,7 @@ import type { Admin } from "../../operate/admin-types.ts";
 import type { DecisionKind, QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";
 import { confirmCount, deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
-import { refuseUnknownValues } from "../flags/named.ts";
+import { refuseMisspelt } from "../flags/named.ts";
 import type { Io } from "../io.ts";
 import { wholeNumber } from "../flags/options.ts";
 import { addFilter } from "../flags/quarantine-filter.ts";
@@ -86,9 +86,8 @@ const decideCommand = (io: Io, verb: keyof typeof about, description: string): C
         const work: Work = { io, admin, store, kind: options.late ? "apply" : verb, verb, options };
         if (ids.length > 0) return options.dryRun ? previewEach(work, ids) : decideEach(work, ids);
         const encoded = await countEncoded(store, filter);
-        const { type, tenant, messageId: id } = filter;
-        if ((type || tenant || id) && encoded + (await admin.countQuarantine(filter)) === 0)
-          await refuseUnknownValues(io, store, { type, tenant, id });
+        if ((filter.type || filter.tenant) && encoded + (await admin.countQuarantine(filter)) === 0)
+          await refuseMisspelt(io, store, filter);
         if (encoded > 0) io.say(encodedText(encoded));
         if (encoded > 0) io.end(exitCodes.foundSomething);
         return options.dryRun ? previewMany(work, filter, encoded) : decideMatching(work, filter);

@@ -3,7 +3,7 @@ import { createRedaction } from "../../operate/redact.ts";
 import { waitingGaps, type WaitingSearch, searchFields } from "../../operate/search-waiting.ts";
 import { confirmAtMost, deciderOf, type DecisionOptions, type Opened } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
-import { refuseUnknownValues } from "../flags/named.ts";
+import { refuseMisspelt } from "../flags/named.ts";
 import type { Io } from "../io.ts";
 import { counted } from "../output/table.ts";
 import { printWaiting } from "../output/waiting-rows.ts";
@@ -16,14 +16,14 @@ export interface GiveUpFlags extends DecisionOptions, WaitingSearch {
 
 /** `inbox waiting --give-up`: moves the failed messages that match to quarantine. */
 export async function giveUpWaiting(io: Io, { store, config }: Opened, options: GiveUpFlags): Promise<void> {
-  const { type, tenant, messageId: id, atMost, dryRun, json } = options;
+  const { atMost, dryRun, json } = options;
   // The confirmed number would count for each schema again.
   if (io.manySchemas !== undefined && !dryRun)
     throw new UsageError("--give-up works with one schema. Name it with --schema. --dry-run looks in all.");
   const reader = { store, redaction: createRedaction(config) };
   const plan = await planGiveUp(reader, pick(options, searchFields), { atMost: dryRun ? 0 : atMost });
   const { matched: count, examples } = plan.preview;
-  if (count === 0) await refuseUnknownValues(io, store, { type, tenant, id });
+  if (count === 0) await refuseMisspelt(io, store, options);
   const fit = counted(count, "failed message matches", "failed messages match");
   const refused = "Nothing was quarantined.";
   const gaps = waitingGaps(plan.preview);

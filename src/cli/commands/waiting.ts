@@ -8,7 +8,7 @@ import { countDelayed, type WaitingFilter, type WaitingRow } from "../../store/q
 import { queueOf } from "../../store/queue/queue-name.ts";
 import { storeCommand, systemUser, withStore, type Opened } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
-import { refuseUnknownValues } from "../flags/named.ts";
+import { refuseMisspelt } from "../flags/named.ts";
 import type { Io } from "../io.ts";
 import { wholeNumber } from "../flags/options.ts";
 import { addQueueOptions, routeFilter } from "../flags/quarantine-filter.ts";
@@ -104,10 +104,9 @@ export const waitingCommand = (io: Io): Command =>
         const { admin, store } = opened;
         const filter = { ...pick(options, waitingFields), messageId };
         if (!options.retryNow) return list(io, opened, { ...options, messageId });
-        const { type, tenant } = filter;
         if (messageId !== undefined) await refuseSharedId(io, opened, filter);
-        else if ((type || tenant) && (await admin.countWaiting(filter)) === 0)
-          await refuseUnknownValues(io, store, { type, tenant });
+        else if ((filter.type || filter.tenant) && (await admin.countWaiting(filter)) === 0)
+          await refuseMisspelt(io, store, filter);
         const { by = systemUser(io) || "unknown", why = "No reason was given." } = options;
         const retried = await admin.retryNow(filter, { by, why });
         if (options.json) io.print(JSON.stringify({ retried }));

@@ -4,11 +4,12 @@ import { functionsByType } from "../../inbox/handlers/by-type.ts";
 import { toFormat } from "../../message/formats/formats.ts";
 import { refuseUnknown } from "../../operate/known-names.ts";
 import { unknownType } from "../../operate/show-history.ts";
-import type { DeclaredKind } from "../../store/explain/listed-names.ts";
-import type { NameKind } from "../../store/explain/stored-name.ts";
+import { listedNames, type DeclaredKind } from "../../store/explain/listed-names.ts";
+import { isStoredName, type NameKind } from "../../store/explain/stored-name.ts";
 import { schemasBeside } from "../../store/many-schemas/home.ts";
 import { inTime } from "../../store/many-schemas/in-time.ts";
 import type { Store } from "../../store/store.ts";
+import { isSlip } from "../../util/options/unknown-names.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 
@@ -48,27 +49,24 @@ export async function refuseUnknownNames(
   if (manySchemas) searched.add(manySchemas);
 }
 
-/** The same for `refuseUnknownValues`. */
-const knowsValues = new WeakSet<readonly string[]>();
-
-/**
- * Call it if the filter of a change matches nothing. Throws `invalid-option` for a value that has left no trace, because a typing error
- * would look like success. Pass a key only if a history must have it: a script may well cancel the effects of a key that has none.
- */
-export async function refuseUnknownValues(
+/** Call it if a change matches nothing, which is usual. Throws `invalid-option` for a type or tenant that is evidently misspelt, or if nothing has `inHistory`. */
+export async function refuseMisspelt(
   { declared, manySchemas: schemas }: Io,
   store: Store,
-  values: Partial<Record<"type" | "tenant" | "id" | "key", string | undefined>>,
+  { type, tenant }: Partial<Record<"type" | "tenant", string | undefined>>,
+  inHistory: Partial<Record<"key" | "id", string | undefined>> = {},
 ): Promise<void> {
-  if (schemas && knowsValues.has(schemas)) return;
   const routes = Object.values(declared?.definition.routes ?? {});
-  for (const [kind, name] of Object.entries(values) as [NameKind, string | undefined][]) {
-    const isDeclared = ({ handler, tenant }: (typeof routes)[number]): boolean =>
-      kind === "type" ? functionsByType(handler).has(name!) : kind === "tenant" && tenant === name;
-    if (name && !routes.some(isDeclared))
-      await refuseUnknown(store, { kind, name }, { schemas, readsIds: true });
+  const types = routes.flatMap(({ handler }) => [...functionsByType(handler).keys()]);
+  const tenants = routes.flatMap((route) => route.tenant ?? []);
+  for (const [kind, name] of Object.entries({ type, tenant, ...inHistory }) as [NameKind, string?][]) {
+    const stated = kind === "type" ? types : kind === "tenant" ? tenants : [];
+    if (!name || stated.includes(name)) continue;
+    if (await isStoredName([store], { kind, name, inLedger: false })) continue;
+    const meant = [...stated, ...(await listedNames(store, kind))].find((one) => isSlip(name, one));
+    if (meant !== undefined || kind in inHistory)
+      await refuseUnknown(store, { kind, name, meant }, { schemas, readsIds: true });
   }
-  if (schemas) knowsValues.add(schemas);
 }
 
 /** Throws a usage error unless the history of some schema has the type. A locked schema must not hold up the others. */

@@ -14,6 +14,7 @@ const queues = [
   ...from("former", "former_name"),
 ];
 
+const messages = "waiting quarantine inbox_history";
 const lists: Partial<Record<NameKind, readonly string[]>> = {
   consumer: queues,
   destination: queues,
@@ -23,17 +24,15 @@ const lists: Partial<Record<NameKind, readonly string[]>> = {
     ...from("subject ->> 'route'", "decision"),
   ],
   producer: from("producer", "retention producer_slots declared_route tally"),
+  type: [...from("message_type", messages), ...from("unnest(types::text[])", "effect_bundle")],
+  tenant: [...from("tenant", messages), ...from("unnest(tenants::text[])", "effect_bundle")],
 };
 
-/** Reads the names of a kind from the tables that do not grow with the ids. A table that the role may not read has none. */
+/** Reads the names of a kind from the tables that do not grow with the ids. Types and tenants need scans. A table that the role may not read has none. */
 export async function listedNames(store: StoreCore, kind: NameKind): Promise<readonly string[]> {
-  const rows: { readonly name?: string }[] = [];
-  for (const list of lists[kind] ?? [])
-    rows.push(
-      ...(await query<object>(store, `select * from (select distinct ${list}) t (name)`).catch(
-        noneIfForbidden,
-      )),
-    );
+  const lookups = (lists[kind] ?? []).map((list) => `select * from (select distinct ${list}) t (name)`);
+  const rows: (readonly { readonly name?: string }[])[] = [];
+  for (const sql of lookups) rows.push(await query<object>(store, sql).catch(noneIfForbidden));
   const pattern = kind === "destination" ? /(?<=^>).+/s : /^[^>].*/s;
-  return rows.flatMap(({ name = "" }) => pattern.exec(name) ?? []);
+  return rows.flat().flatMap(({ name = "" }) => pattern.exec(name) ?? []);
 }

@@ -25,7 +25,7 @@ const ofQueues = (queue: string): string[] =>
 const places = {
   key: ofMessages("message_key"),
   type: [...ofMessages("message_type"), inBundles("types"), ofDecisions("type")],
-  id: [...ofIdentities("message_id", "ids"), ofDecisions("messageId")],
+  id: ofIdentities("message_id", "ids"),
   tenant: [...ofIdentities("tenant", "tenants"), ofDecisions("tenant")],
   producer: ofIdentities("producer", "producers"),
   consumer: [

@@ -41,6 +41,14 @@ export function nearName(name: string, known: object): string | undefined {
   return nearest[0] === name[0] && edits <= nearest.length / 3 ? nearest : undefined;
 }
 
+/** Whether names differ only by case, or by one letter that is swapped, added or missing. `shop-de` and `shop-dk`, or `t1` and `t12`, may both be real. */
+export function isSlip(name: string, meant: string): boolean {
+  if (name.length < 4 || name.replace(/\D/g, "") !== meant.replace(/\D/g, "")) return false;
+  const letters = (word: string): string => word.toLowerCase().split("").sort().join("");
+  const mayBe = Math.abs(name.length - meant.length) === 1 || letters(name) === letters(meant);
+  return mayBe && editsBetween(name, meant) <= 1;
+}
+
 function advice(name: string, known: object): string {
   const place = Object.hasOwn(known, "tenantFrom") ? tenantPlaces.get(name) : undefined;
   if (place !== undefined) return `Did you mean tenantFrom: { ${place} }? ${changesIds}`;
