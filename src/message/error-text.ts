@@ -14,11 +14,13 @@ const withoutPayload = (text: string): string =>
     ? text.slice(0, 16_384).replace(quotedJson, "The text is not valid JSON")
     : text;
 
-// A value ends at `?`, so that the query of a URL inside a parameter is searched too.
+// A value ends at `?`, so that the query of a URL inside a parameter is searched too. Short names only count in a query, and not in a form.
 const withoutSecretParameters = (text: string): string =>
-  text.replace(/([?&][\w.%[\]-]+=)[^\s&?#"'<>)]+/g, (pair, start: string) =>
-    isSecretHeader(start.slice(1, -1)) ? `${start}***` : pair,
-  );
+  text
+    .replace(/([?&][\w.%[\]-]+=)[^\s&?#"'<>)]+/g, (pair, start: string) =>
+      isSecretHeader(start.slice(1, -1)) ? `${start}***` : pair,
+    )
+    .replace(/\?[^\s"'<>]+/g, (query) => query.replace(/([?&](?:sig|key|code)=)[^&?#)]+/gi, "$1***"));
 
 /** Hides credentials in URLs, payloads that JSON.parse quotes, and values that Drizzle and Prisma quote. */
 export const withoutSecrets = (text: string): string =>

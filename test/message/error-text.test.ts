@@ -70,7 +70,12 @@ test("user, password and token of a URL are hidden, and nothing else", () => {
 test("the secret parameters of a URL are hidden in an error, and the others stay", () => {
   const table: readonly (readonly [string, string])[] = [
     ["GET https://a/b?api_key=HUSH&page=2 failed", "GET https://a/b?api_key=***&page=2 failed"],
-    ['{"url":"/b?key=order-7&X-Amz-Signature=HUSH"}', '{"url":"/b?key=order-7&X-Amz-Signature=***"}'],
+    ['{"url":"/b?id=order-7&X-Amz-Signature=HUSH"}', '{"url":"/b?id=order-7&X-Amz-Signature=***"}'],
+    ["https://a/b?key=HUSH&sig=HUSH&page=2&Code=HUSH", "https://a/b?key=***&sig=***&page=2&Code=***"],
+    [
+      "/b?zipcode=1&keys=2 gave status=402&code=declined",
+      "/b?zipcode=1&keys=2 gave status=402&code=declined",
+    ],
     ["(/b?next=/c?auth[token]=HUSH%2F1=)", "(/b?next=/c?auth[token]=***)"],
     ["Is the token=right? See /b?author=ann#top", "Is the token=right? See /b?author=ann#top"],
   ];
