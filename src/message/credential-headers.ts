@@ -13,9 +13,10 @@ export const credentialHeaders: readonly string[] = [
 
 // PostgreSQL reads these two patterns too.
 const secretWords =
-  "token|secret|passw(or)?d|credential|jwt|(api|access|auth|functions|subscription|webhook|client|app|private)[-_]?key";
-const secretEndings = "auth|authentication|authorization|cookie|bypass|verif-hash";
-const secretName = new RegExp(`${secretWords}|(${secretEndings})$`, "i");
+  "token|secret|passw(or)?d|credential|jwt|(api|access|auth|functions|subscription)[-_]?key";
+const secretEnds =
+  "auth(entication|orization)?|cookie|bypass|verif-hash|(webhook|client|app|private)[-_]?key";
+const secretName = new RegExp(`${secretWords}|(${secretEnds})$`, "i");
 
 /** Whether the name of a header or a query parameter is that of a credential. `key` alone is not, because it also names ids and types. */
 export const looksSecret = (name: string): boolean => secretName.test(name);
@@ -40,7 +41,7 @@ export function refusingNotKept<Data>(message: Message<Data>): Message<Data> {
 /** A regular expression for PostgreSQL that finds credentials and these headers in stored headers. Its first group ends before the value. */
 export function storedSecretsPattern(redactHeaders: readonly string[] = []): string {
   const listed = redactHeaders.map((name) => `|${name.replace(/[^\w-]/g, '[^"]')}`).join("");
-  return String.raw`([{,] ?"([^"]*((${secretWords})[^"]*|${secretEndings})${listed})": ?)"([^"\\]|\\.)*"`;
+  return String.raw`([{,] ?"([^"]*((${secretWords})[^"]*|${secretEnds})${listed})": ?)"([^"\\]|\\.)*"`;
 }
 
 /** What a history has in place of a credential. The function keep_effects writes it too. */
