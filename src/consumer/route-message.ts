@@ -1,8 +1,8 @@
-import { invalidOption } from "../errors.ts";
+import { ignore, invalidOption } from "../errors.ts";
 import { receive } from "../inbox/calls/receive.ts";
 import type { Given } from "../inbox/given.ts";
 import type { Source } from "../inbox/source.ts";
-import { changeMessage, withOrigin } from "../message/create-message.ts";
+import { changeMessage, refuseWrongFields, withOrigin } from "../message/create-message.ts";
 import type { Format, RawDelivery } from "../message/formats/format.ts";
 import { isRejected, type Message, type Received } from "../message/message.ts";
 import { showValue } from "../util/show-value.ts";
@@ -69,10 +69,11 @@ export function checkSourceTenant(route: OpenRoute, { tenant }: Source): void {
 
 /** Makes a message from your code the same as its copy from the route's source. Throws `invalid-option` if it contradicts the route. */
 export function forRoute(route: OpenRoute, given: Given): Received {
-  const message = receive(given);
-  if (isRejected(message) || (route.definition.format ?? route.definition.tenant) === undefined)
-    return message;
-  const found = partsFound(route, message);
+  const message = receive(given, ignore);
+  const isAsGiven = isRejected(message) || (route.definition.format ?? route.definition.tenant) === undefined;
+  const found = isAsGiven ? partsOf(route, undefined) : partsFound(route, message);
+  refuseWrongFields(given, found);
+  if (isAsGiven) return message;
   const { producer, id, key = found.key, type = found.type, time = found.time } = message;
   const tenant = message.tenant || found.tenant;
   if (tenant === undefined && route.format?.findsTenant === true)

@@ -31,8 +31,8 @@ export function createMessage(input: MessageInput): Message {
 const nearMissIn = nearMissFinder({ tenant: true, key: true, type: true, time: true, headers: true });
 
 /** Throws `invalid-option` for a message with a misspelt field, or with the delay of an effect, because the message would be applied without it. */
-export function refuseWrongFields(given: object): void {
-  const miss = nearMissIn(given);
+export function refuseWrongFields(given: object, ofRoute?: object): void {
+  const miss = nearMissIn(given, ofRoute);
   if (miss !== undefined)
     throw invalidOption(
       `The message is refused. ${miss.text}${miss.field === "tenant" ? ` ${changesIds}` : ""}`,

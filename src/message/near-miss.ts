@@ -14,30 +14,24 @@ const otherNames = new Map([
 const mostRemembered = 1_000;
 
 /** A misspelt field: the field that was probably meant, and the text for an error. */
-interface NearMiss {
-  readonly field: string;
-  readonly text: string;
-}
+type NearMiss = Readonly<Record<"field" | "text", string>>;
 
 /**
  * Returns a function that finds a misspelt field. Programs spread rows into effects and messages, so an unknown field counts only if it is
- * nearly the name of one of `fields` that is absent. `onOther` is called once for each other unknown field.
+ * nearly the name of one of `fields` that is absent, also from `supplied`. `onOther` is called once for each other unknown field.
  */
 export function nearMissFinder(
   fields: object,
   onOther: (name: string) => void = ignore,
-): (given: object) => NearMiss | undefined {
+): (given: object, supplied?: object) => NearMiss | undefined {
   const meant = new Map<string, readonly string[]>();
-  return (given) => {
+  return (given, supplied) => {
     for (const name in given) {
-      if (Object.hasOwn(fields, name) || property(given, name) === undefined) continue;
+      if (Object.hasOwn(fields, name) || (property(given, name) ?? undefined) === undefined) continue;
       const like = meant.get(name) ?? fieldsLike(name, fields).filter((one) => Object.hasOwn(fields, one));
       const field = like[0];
-      if (field !== undefined && like.every((one) => Reflect.get(given, one) === undefined))
-        return {
-          field,
-          text: `There is no field ${showValue(name)}. Did you mean ${field}? If not, leave it out.`,
-        };
+      const isAbsent = like.every((one) => Reflect.get(given, one) === undefined && !property(supplied, one));
+      if (field !== undefined && isAbsent) return { field, text: adviceFor(name, field) };
       if (meant.has(name) || meant.size >= mostRemembered) continue;
       meant.set(name, like);
       onOther(name);
@@ -45,6 +39,9 @@ export function nearMissFinder(
     return undefined;
   };
 }
+
+const adviceFor = (name: string, field: string): string =>
+  `There is no field ${showValue(name)}. Did you mean ${field}? If not, leave it out.`;
 
 /** Returns the fields that a name may stand for. After the first letter, one in three may differ. A time may have any ending. */
 function fieldsLike(name: string, fields: object): readonly string[] {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createMessage, defineConsumer, sent } from "../../src/index.ts";
+import { createMessage, defineConsumer, formats, sent, type MessageHandler } from "../../src/index.ts";
 import { inTransaction, testOutbox } from "../outbox/support.ts";
 
 const plain = { producer: "shop", id: "17", payload: "{}" };
@@ -36,12 +36,43 @@ test("a message with a near miss of an absent field is refused on every way in f
   assert.deepEqual((await pool.query("select from message")).rows, []);
 });
 
+test("an event may be spread into a message if its route supplies the tenant or the type", async (t) => {
+  const { pool, schema } = await testOutbox(t);
+  const seen: string[] = [];
+  const handler: MessageHandler = ({ tenant, type }) => void seen.push(`${tenant} ${type}`);
+  const paths = { producer: "shop", idPath: "/id", typePath: "/Type" };
+  await using consumer = defineConsumer({
+    name: "billing",
+    pool,
+    schema,
+    routes: {
+      fixed: { tenant: "north", format: formats.json(paths), handler },
+      read: { format: formats.json({ ...paths, tenantFrom: { path: "/tenantId" } }), handler },
+      without: { format: formats.json(paths), handler },
+    },
+  });
+  const event = { id: "17", tenantId: "acme", Type: "paid" };
+  const given = { ...event, producer: "shop", json: event };
+  for (const name of ["fixed", "read"] as const) await consumer.route(name).process(given);
+  await assert.rejects(consumer.route("without").process(given), /Did you mean tenant\?/);
+  assert.deepEqual(seen, ["north paid", "acme paid"]);
+});
+
+test("a row with a null send_at may be spread into an effect", async (t) => {
+  const { pool, schema, waiting } = await testOutbox(t);
+  const destinations = { bank: { deliver: () => sent() } };
+  await using consumer = defineConsumer({ name: "billing", pool, schema, destinations });
+  const row = { id: "payout/1", send_at: null, tenant_id: null };
+  await inTransaction(pool, (tx) => consumer.outbox.send(tx, { ...row, destination: "bank", json: {} }));
+  assert.deepEqual(await waiting(), ["payout/1"]);
+});
+
 test("a row or a broker's record may be spread into a message, without a warning", (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
   const columns =
     "timestamp topic title offset value original payloadId delay ttlMs sendAt idempotencyKey".split(" ");
   const row = Object.fromEntries(columns.map((name) => [name, 5]));
-  for (const more of [row, { tenantId: "acme", tenant: "" }, { tenantId: undefined }])
+  for (const more of [row, { tenantId: "acme", tenant: "" }, { tenantId: undefined }, { tenant_id: null }])
     assert.equal(createMessage({ ...plain, ...more }).tenant, "");
   assert.equal(warn.mock.callCount(), 0);
 });

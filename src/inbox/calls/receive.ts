@@ -11,8 +11,8 @@ import type { Given, JsonMessageInput } from "../given.ts";
  * Makes a message, or a rejected one, of what the caller passed. A payload of a wrong type is a mistake in
  * the program, and quarantine could not store it: throws `invalid-option`.
  */
-export function receive(given: Given): Received {
-  refuseWrongFields(given);
+export function receive(given: Given, checkFields: (given: Given) => void = refuseWrongFields): Received {
+  checkFields(given);
   if ("rejected" in given || "bytes" in given) return asArrived(given);
   const input = isJsonInput(given) ? withPayload(given) : given;
   const fault = checkPayload(input.payload);

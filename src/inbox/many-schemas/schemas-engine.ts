@@ -111,7 +111,7 @@ export function schemasEngine(
     list: readonly Given[],
     call: (engine: RouteEngine, part: readonly Received[]) => Promise<readonly Answer[]>,
   ): Promise<Answer[]> {
-    const messages = list.map(receive);
+    const messages = list.map((given) => receive(given));
     const found = await Promise.all(messages.map((message) => find(message).catch(() => home.engine)));
     const answers: Answer[] = [];
     const callWithPart = async (engine: RouteEngine): Promise<void> => {
