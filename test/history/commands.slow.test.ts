@@ -225,7 +225,10 @@ export default defineConsumer({
     `${command} --dry-run`,
     `${command} --at-most 3 --why "disputes have a handler now"`,
   ];
-  assert.equal(await inbox(dryRun), "3 ignored messages would run.\n");
+  assert.equal(
+    await inbox(dryRun),
+    "3 ignored messages would run.\nTo run, leave out --dry-run, and give --at-most 3 and --why.\n",
+  );
   assert.match(await inbox(dryRun.replace("dispute", "dispuet"), 2), /no message of the type.*"ping"/);
   assert.match(await inbox(apply.replace("--at-most 3", "--at-most 2"), 2), /more than --at-most 2/);
   await inbox('inbox pause shop --route stripe --why "wait"');
