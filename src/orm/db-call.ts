@@ -1,5 +1,4 @@
 import { unlessThrown } from "../errors.ts";
-import { property } from "../message/property.ts";
 import { changesData } from "../util/sql-text/statement-kind.ts";
 import { hasMethods } from "./orm-kind.ts";
 
@@ -24,6 +23,8 @@ export function buildsWrite({ method, args: [first], result }: DbCall): boolean 
   if (method === undefined)
     return Array.isArray(first) && "raw" in first && startsWrite.test(String(first[0]));
   if (/^(?:create|update)Many/.test(String(method)))
-    return Object.values(Object(property(first, "data")) as object).some((one) => one !== undefined);
+    return Object.values((first as { readonly data?: object } | undefined)?.data ?? {}).some(
+      (one) => one !== undefined,
+    );
   return writeMethod.test(String(method));
 }

@@ -112,6 +112,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
 
   /** Throws if the handler must not run this statement. Returns what the statement does with savepoints. */
   #allow(text: string): SavepointUse | undefined {
+    this.#lastCalls = undefined;
     if (this.#sealed ? this.#abandoned : this.#parts.use === "refused") {
       this.#used = true;
       throw new OutOfTurn();
@@ -141,7 +142,6 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       throw (this.#fault ??= new InboxError("swallowed-error", noSavepoint));
     }
     this.texts.push(String(text));
-    this.#lastCalls = undefined;
     return use;
   }
 
