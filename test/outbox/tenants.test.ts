@@ -3,6 +3,8 @@ import { test } from "node:test";
 import { effectIdOf, effectResults, type HandlerContext } from "../../src/index.ts";
 import { testOutbox } from "../support/outbox.ts";
 import { batch, type TestRoute } from "../support/route.ts";
+import { checkEffect } from "../../src/outbox/check-effect.ts";
+import { sendStatement } from "../../src/store/effects/send.ts";
 import type { Store } from "../../src/store/store.ts";
 import { requestedEffects } from "../../src/testing/requested-effects.ts";
 import { message, testInbox, type TestInbox } from "../inbox/support.ts";
@@ -29,8 +31,11 @@ async function handle(
 }
 
 /** Requests an effect as handlers did before they were declared: without a tenant, and without the mark that says that this is meant. */
-const requestAsBefore = ({ store, pool }: TestInbox, id: string) =>
-  inTransaction(pool, (tx) => testOutbox({ store, producer: "accounting" }).send(tx, mail(id)));
+async function requestAsBefore({ store, pool }: TestInbox, id: string) {
+  const effect = checkEffect("accounting", mail(id), {});
+  const { text, values } = await sendStatement(store, undefined, [effect], false);
+  await pool.query(text, [...values!]);
+}
 
 test("send, replace and cancel inherit the tenant unless they name one", async (t) => {
   const { inbox, store, logged } = await testInbox(t);
