@@ -228,11 +228,7 @@ test("what commits late at an early place is found though the lane was looked at
   await noted("0 s");
   assert.deepEqual((await take({ done })).messages, []);
   await rows("update slot set whole_at = whole_at - interval '1 minute'");
-  assert.deepEqual(
-    idsOf((await take()).messages),
-    ["a8"],
-    "the look of each minute begins at the beginning",
-  );
+  assert.deepEqual(idsOf((await take()).messages), ["a8"], "the look of each minute begins at the beginning");
 });
 
 test("what a decision puts back at its old place is found at once", async (t) => {
