@@ -3,6 +3,8 @@ import { test } from "node:test";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import postgresJs from "postgres";
+import { createLog } from "../../src/observe/log.ts";
+import { keepLog } from "../support/log.ts";
 import { isPoolBusy } from "../../src/store/drivers/pool-busy.ts";
 import { createStoreWatch } from "../../src/inbox/outage/store-watch.ts";
 import { busyLoop } from "../../src/util/busy-loop.ts";
@@ -117,15 +119,15 @@ test("a pool whose connections change hands is busy, and that is no outage", asy
   (await next).release();
   assert.deepEqual([isPoolBusy(busy), isPoolBusy(silent)], [true, false]);
 
-  const lines: string[] = [];
-  const log = { repeated: (_level: string, _kind: string, text: string) => lines.push(text), textOf: String };
+  const { logger, logged } = keepLog();
+  const log = createLog(logger);
   const watch = createStoreWatch(
     { store, name: {}, settings: { log } } as never,
     new AbortController().signal,
   );
   const waiting = watch.wait(busy);
   assert.deepEqual([watch.away(), await waiting], [false, true]);
-  assert.match(lines.join(), /^The pool is busy/);
+  assert.match(logged.join(), /^warn: The pool is busy/);
   await pool.query("select");
 });
 
