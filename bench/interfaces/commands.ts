@@ -9,7 +9,7 @@ const decided = `${withModule} ${why}`;
 const atMost = `${decided} --at-most 100000`;
 
 /** Names one applied message fully. */
-export const oneId = "applied-7 --producer web --tenant tenant-7";
+export const oneId = "applied-7 --consumer shop --producer web --tenant tenant-7";
 
 const inbox = (line: string, { project, url }: Side, serves = false): ReturnType<typeof runNode> =>
   runNode([main, ...line.trim().split(" ")], { project, url, serves });

@@ -101,8 +101,8 @@ export const forms: readonly Interface[] = [
     "/entry/11",
     "/entries?consumer=shop&key=cart-13",
     "/resend?destination=warehouse&consumer=shop&key=cart-12",
-    "/cancel-matching?destination=email&key=cart-12",
-    "/give-up?consumer=shop&key=cart-61",
+    "/cancel-matching?destination=email&key=cart-12&count=all",
+    "/give-up?consumer=shop&key=cart-61&count=all",
   ].map(form),
   { ...form(cancelPath), name: "POST /cancel?destination=email&id=…" },
 ];
