@@ -92,6 +92,7 @@ test("storing for later goes by the horizon too, also in somebody else's transac
   assert.deepEqual(lateOnes(await accept(db.store, name, 1_000, [old, stored("new")])), [old.digest]);
   const client = await db.session();
   const joined = joinedTransaction(db.store, name, { tx: client, caller: "test", claimLockTimeoutMs: 1_000 });
+  await joined.prove();
   assert.deepEqual(lateOnes(await joined.accept([old])), [old.digest]);
   assert.deepEqual(lateOnes((await joined.claim([old])).notNew), [old.digest]);
   assert.deepEqual(
@@ -271,10 +272,8 @@ test("a role that was granted the tables alone sees the mark all the same", asyn
   const client = await db.session();
   await client.query(`set local role ${role}`);
   const old = stored("old", { sentAt: longAgo });
-  const { notNew } = await joinedTransaction(db.store, name, {
-    tx: client,
-    caller: "test",
-    claimLockTimeoutMs: 1_000,
-  }).claim([old]);
+  const joined = joinedTransaction(db.store, name, { tx: client, caller: "test", claimLockTimeoutMs: 1_000 });
+  await joined.prove();
+  const { notNew } = await joined.claim([old]);
   assert.deepEqual(lateOnes(notNew), [old.digest]);
 });
