@@ -70,7 +70,7 @@ test("after a move with pg_dump as in docs/operations/upgrading.md, copies are d
 
   const mails: (string | null)[] = [];
   const mail = (effect: Effect) => (mails.push(effect.text()), sent());
-  await using sender = defineConsumer({ name: "mailer", pool: moved, logger, destinations: { mail } });
+  await using sender = defineConsumer({ name: "accounting", pool: moved, logger, destinations: { mail } });
   await sender.start({ port: false, signals: false });
   await until(() => mails.length > 0);
   assert.deepEqual(mails, ["hello"]);
