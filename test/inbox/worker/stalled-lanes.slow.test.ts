@@ -112,9 +112,15 @@ test("a worker that has given back its messages takes them again when the pool h
     await consumer.start({ port: false, signals: false });
     await accept("own", "long");
     await until(() => begun.length === 1);
-    for (const route of ["b", "c", "d"] as const)
+    // Routes that begin together take two lanes each, and leave room. One after the other, they fill the pool.
+    for (const [route, running] of [
+      ["b", 5],
+      ["c", 8],
+      ["d", 9],
+    ] as const) {
       for (let n = 0; n < 5; n++) await accept(route, `${route}${n}`);
-    await sleep(2_000);
+      await until(() => begun.length >= running);
+    }
     await accept("own", "short");
     await sleep(7_000);
     assert.ok(!begun.includes("short"));
