@@ -1,9 +1,19 @@
+import { storableKey } from "../message/check-message.ts";
 import { withKey } from "../message/create-message.ts";
-import { afterDecoding, isUndecoded, mapReceived } from "../message/formats/undecoded.ts";
+import type { Format } from "../message/formats/format.ts";
+import { afterDecoding, isUndecoded, mapFormat, mapReceived } from "../message/formats/undecoded.ts";
 import { isRejected, type Received } from "../message/message.ts";
 
-/** Makes the group the key, for a broker that delivers by group: a FIFO group of SQS, or an ordering key of Pub/Sub. */
-export function inGroup(received: Received, group: string): Received {
+/**
+ * Makes the group the key, for a broker that delivers by group: a FIFO group of SQS, or an ordering key of Pub/Sub. The format does that,
+ * so that a malformed delivery gets the same key when it is read again.
+ */
+export const keyedByGroup = (format: Format): Format =>
+  mapFormat(format, (items, { key }) =>
+    typeof key === "string" ? mapReceived(items, (one) => inGroup(one, storableKey(key)!)) : items,
+  );
+
+function inGroup(received: Received, group: string): Received {
   if (isUndecoded(received))
     return afterDecoding(received, (items) => mapReceived(items, (one) => inGroup(one, group)));
   return isRejected(received) || received.key === group ? received : withKey(received, group);

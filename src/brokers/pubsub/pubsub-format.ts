@@ -1,18 +1,10 @@
-import { storableKey } from "../../message/check-message.ts";
-import {
-  readAs,
-  type Format,
-  type RawDelivery,
-  type ReadItem,
-  type Why,
-} from "../../message/formats/format.ts";
+import { readAs, type Format, type RawDelivery, type Why } from "../../message/formats/format.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
 import { partRules, withParts, type PartOptions } from "../../message/formats/parts.ts";
 import { producerReader, type RequiredProducer } from "../../message/formats/producer.ts";
-import { mapFormat, mapReceived } from "../../message/formats/undecoded.ts";
 import { propertyText } from "../../message/property.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
-import { inGroup } from "../in-group.ts";
+import { keyedByGroup } from "../in-group.ts";
 import { checkOptions, mustBe, required } from "../../util/options/option-rules.ts";
 
 /** A message of Pub/Sub, pulled or pushed. */
@@ -42,11 +34,7 @@ export function pubsubDelivery(
 }
 
 /** Returns the chosen format. An ordering key replaces the key that it finds. Throws `invalid-option`. */
-export function pubsubFormat(identity: FormatChoice): Format {
-  const keyed = (items: readonly ReadItem[], { key }: RawDelivery): readonly ReadItem[] =>
-    typeof key === "string" ? mapReceived(items, (one) => inGroup(one, storableKey(key)!)) : items;
-  return mapFormat(toFormat(identity), keyed);
-}
+export const pubsubFormat = (identity: FormatChoice): Format => keyedByGroup(toFormat(identity));
 
 const why: Why = {
   identity: "Pub/Sub's message id",

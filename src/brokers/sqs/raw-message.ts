@@ -1,7 +1,8 @@
-import type { RawDelivery } from "../../message/formats/format.ts";
+import type { Format, RawDelivery } from "../../message/formats/format.ts";
 import type { Received } from "../../message/message.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
-import { inGroup } from "../in-group.ts";
+import { alsoInsideSns } from "../../message/formats/sns-envelope.ts";
+import { keyedByGroup } from "../in-group.ts";
 import type { ItemReader } from "../../message/formats/read-items.ts";
 
 /** A message as the SDK receives it. */
@@ -20,6 +21,9 @@ export interface RawAttribute {
 
 /** Whether this is a FIFO queue. SQS requires the suffix. */
 export const isFifoName = (queueName: string): boolean => queueName.endsWith(".fifo");
+
+/** A format as it reads a queue: also inside an envelope of SNS, and with a FIFO group as the key. */
+export const queueFormat = (format: Format): Format => keyedByGroup(alsoInsideSns(format));
 
 export interface ReadContext {
   readonly queueName: string;
@@ -62,8 +66,7 @@ export function readRaw(
     origin: raw.MessageId === undefined ? undefined : { source: queueName, position: raw.MessageId },
   };
   noteSystem(queueName, "aws_sqs");
-  const received = items.read(delivery);
-  return group === undefined ? received : received.map((one) => inGroup(one, group));
+  return items.read(delivery);
 }
 
 /** Whether SQS delivered it before. That does not mean that a handler has started with it. */

@@ -1,6 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import type { Source } from "../../inbox/source.ts";
-import { alsoInsideSns } from "../../message/formats/sns-envelope.ts";
+import { queueFormat } from "./raw-message.ts";
 import { createItemReader } from "../../message/formats/read-items.ts";
 import { readQueueAttributes, type QueueAttributes } from "./queue-attributes.ts";
 import { errorAdvice, errorName, isDenied } from "./sdk-error.ts";
@@ -34,13 +34,13 @@ export function sqs(options: SqsSourceOptions): SqsSource {
   const { now } = tuned(options, { now: () => performance.now() });
   const settings = sqsSettings(options);
   const name = `sqs:${settings.queueName}`;
-  const items = createItemReader(alsoInsideSns(settings.format));
+  const items = createItemReader(queueFormat(settings.format));
   let api: SqsApi | undefined;
   let session: SqsSession | undefined;
 
   return {
     name,
-    format: alsoInsideSns(settings.format),
+    format: queueFormat(settings.format),
     tenant: options.tenant,
     lacksKeys: () => !settings.fifo,
     async start(intake) {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test, type TestContext } from "node:test";
+import { sqs } from "../../../src/brokers/sqs/source.ts";
 import { createItemReader } from "../../../src/message/formats/read-items.ts";
 import { createAdmin, formats, PermanentError, postgres, type MessageHandler } from "../../../src/index.ts";
 import type { Format, RawDelivery } from "../../../src/message/formats/format.ts";
@@ -271,4 +272,20 @@ test("erase reaches the entry of a delivery that was read again", async (t) => {
   await admin.erase(consumer, { tenant: "", producer: "shop", id: "p-1" }, ann);
   const [entry] = await admin.listQuarantine({ status: "all" });
   assert.deepEqual([entry!.key, entry!.error], [undefined, "erased"]);
+});
+
+test("a delivery of a FIFO queue that is read again has its group as the key", async (t) => {
+  const { receive, retryAll, work, applied } = await shop(t);
+  const { state, format } = registry(formats.json({ idPath: "/id", producer: "shop", keyPath: "/account" }));
+  const queueUrl = "http://127.0.0.1/1/orders.fifo";
+  const ofSource = sqs({
+    client: { send: () => assert.fail() },
+    queueUrl,
+    identity: format,
+  } as never).format!;
+  await receive(ofSource, { body: encoded({ id: "a", account: "ann" }), key: "group" });
+  state.is = "complete";
+  await retryAll();
+  await work(ofSource);
+  assert.match(applied.join(), /^shop a group /);
 });
