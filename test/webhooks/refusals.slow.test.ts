@@ -224,3 +224,17 @@ for (const keepFailed of [undefined, true])
     assert.deepEqual(new Set(await times(7, () => ask("no"))), new Set([500]));
     assert.deepEqual([await ask("yes"), await waiting(), await admin.countQuarantine()], [204, [], 0]);
   });
+
+test("with keepFailed: false, a list gets 422 if no repeat would help, and otherwise 503", async (t) => {
+  const list = formats.custom(({ body }) => {
+    const { id } = JSON.parse(Buffer.from(body!).toString()) as { id: string };
+    return ["a", "b"].map((part) => ({ producer: "vendor", id: id + part, payload: "{}" }));
+  });
+  let second = (): unknown => undefined;
+  const handler: MessageHandler = ({ id }) => (id.endsWith("a") ? quarantine("no") : second());
+  const { replica } = await vendorShop(t, { ...plain(false), format: list, handler });
+  const one = replica();
+  assert.equal(await one.status(1), 422);
+  second = fail;
+  assert.equal(await one.status(2), 503);
+});

@@ -40,13 +40,14 @@ export function outcomeResponse(
   return problemResponse({ status: 500, code: "handler-failed", title, retryAfterMs: retryAfterMs ?? 1_000 });
 }
 
-/** Returns one response for several messages: 503 if any of them must be sent again. */
+/** Returns one response for several messages: 503 if any of them must be sent again, and 422 if no repeat would help. */
 export function combinedResponse(all: readonly Processed[], settledStatus: number | undefined): Response {
   const again = all.filter(({ settle }) => settle === "retry");
   if (again.length === 0) {
     const kept = all.find((one) => !isDone(one));
     return outcomeResponse(kept ?? all[0]!, settledStatus);
   }
+  if (again.every(({ error }) => lasting.includes(codeOf(error)))) return outcomeResponse(again[0]!);
   const retryAfterMs = Math.max(...again.map((one) => one.retryAfterMs ?? 0));
   const title = "Not every message of the request could be handled.";
   return problemResponse({ status: 503, code: "try-again", title, retryAfterMs });
