@@ -89,6 +89,8 @@ function routeOf(materials: Materials, way: Way): Route {
   const { product, setup } = application;
   const routeWith = (parts: Partial<Route>): Route => ({
     handler: handlerOf(application, way),
+    // Each route has functions of its own, and any of them may apply an event.
+    ...(setup.byType && { ignore: () => false }),
     ...(setup.ignoresCopies && { ignore: (message) => "shape" in (message.json() as object) }),
     ...historyOf(setup),
     ...(setup.decodesJson === true && { decodeJsonValues: true }),
