@@ -238,3 +238,13 @@ test("with keepFailed: false, a list gets 422 if no repeat would help, and other
   second = fail;
   assert.equal(await one.status(2), 503);
 });
+
+test("with keepFailed: false, a list that has a conflict twice gets 422", async (t) => {
+  let payload = "1";
+  const twice = formats.custom(() => [0, 1].map(() => ({ producer: "vendor", id: "a", key: "k", payload })));
+  const { replica } = await vendorShop(t, { ...plain(false), format: twice, handler() {} });
+  const one = replica();
+  assert.equal(await one.status(1), 204);
+  payload = "2";
+  assert.equal(await one.status(1), 422);
+});

@@ -47,7 +47,10 @@ export function combinedResponse(all: readonly Processed[], settledStatus: numbe
     const kept = all.find((one) => !isDone(one));
     return outcomeResponse(kept ?? all[0]!, settledStatus);
   }
-  if (again.every(({ error }) => lasting.includes(codeOf(error)))) return outcomeResponse(again[0]!);
+  // A message that stands behind a failed one is `busy`.
+  const failed = again.filter(({ outcome }) => outcome !== "busy");
+  if (failed.length > 0 && failed.every(({ error }) => lasting.includes(codeOf(error))))
+    return outcomeResponse(failed[0]!);
   const retryAfterMs = Math.max(...again.map((one) => one.retryAfterMs ?? 0));
   const title = "Not every message of the request could be handled.";
   return problemResponse({ status: 503, code: "try-again", title, retryAfterMs });
