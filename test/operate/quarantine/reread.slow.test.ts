@@ -282,7 +282,7 @@ test("a delivery of a FIFO queue that is read again has its group as the key", a
     client: { send: () => assert.fail() },
     queueUrl,
     identity: format,
-  } as never).format!;
+  }).format!;
   await receive(ofSource, { body: encoded({ id: "a", account: "ann" }), key: "group" });
   state.is = "complete";
   await retryAll();
