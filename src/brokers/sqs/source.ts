@@ -34,13 +34,14 @@ export function sqs(options: SqsSourceOptions): SqsSource {
   const { now } = tuned(options, { now: () => performance.now() });
   const settings = sqsSettings(options);
   const name = `sqs:${settings.queueName}`;
-  const items = createItemReader(queueFormat(settings.format));
+  const format = queueFormat(settings.format);
+  const items = createItemReader(format);
   let api: SqsApi | undefined;
   let session: SqsSession | undefined;
 
   return {
     name,
-    format: queueFormat(settings.format),
+    format,
     tenant: options.tenant,
     lacksKeys: () => !settings.fifo,
     async start(intake) {
