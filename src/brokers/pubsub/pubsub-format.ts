@@ -4,7 +4,7 @@ import { partRules, withParts, type PartOptions } from "../../message/formats/pa
 import { producerReader, type RequiredProducer } from "../../message/formats/producer.ts";
 import { propertyText } from "../../message/property.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
-import { keyedByGroup } from "../in-group.ts";
+import { keyedByGroup } from "../../message/formats/in-group.ts";
 import { checkOptions, mustBe, required } from "../../util/options/option-rules.ts";
 
 /** A message of Pub/Sub, pulled or pushed. */
@@ -27,6 +27,7 @@ export function pubsubDelivery(
     headers: attributes,
     properties: { messageId },
     key: orderingKey || undefined,
+    broker: "pubsub",
     channel,
     tenant,
     origin,

@@ -1,8 +1,6 @@
-import type { Format, RawDelivery } from "../../message/formats/format.ts";
+import type { RawDelivery } from "../../message/formats/format.ts";
 import type { Received } from "../../message/message.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
-import { alsoInsideSns } from "../../message/formats/sns-envelope.ts";
-import { keyedByGroup } from "../in-group.ts";
 import type { ItemReader } from "../../message/formats/read-items.ts";
 
 /** A message as the SDK receives it. */
@@ -21,9 +19,6 @@ export interface RawAttribute {
 
 /** Whether this is a FIFO queue. SQS requires the suffix. */
 export const isFifoName = (queueName: string): boolean => queueName.endsWith(".fifo");
-
-/** A format as it reads a queue: also inside an envelope of SNS, and with a FIFO group as the key. */
-export const queueFormat = (format: Format): Format => keyedByGroup(alsoInsideSns(format));
 
 export interface ReadContext {
   readonly queueName: string;
@@ -61,6 +56,7 @@ export function readRaw(
     headers: headersOf(raw),
     properties: { MessageId: raw.MessageId, Attributes: fifo ? raw.Attributes : attributes },
     key: group,
+    broker: "sqs",
     channel: queueName,
     tenant,
     origin: raw.MessageId === undefined ? undefined : { source: queueName, position: raw.MessageId },

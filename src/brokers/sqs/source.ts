@@ -1,6 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import type { Source } from "../../inbox/source.ts";
-import { queueFormat } from "./raw-message.ts";
+import { sqsQueueFormat } from "../../message/formats/broker-format.ts";
 import { createItemReader } from "../../message/formats/read-items.ts";
 import { readQueueAttributes, type QueueAttributes } from "./queue-attributes.ts";
 import { errorAdvice, errorName, isDenied } from "./sdk-error.ts";
@@ -34,7 +34,7 @@ export function sqs(options: SqsSourceOptions): SqsSource {
   const { now } = tuned(options, { now: () => performance.now() });
   const settings = sqsSettings(options);
   const name = `sqs:${settings.queueName}`;
-  const format = queueFormat(settings.format);
+  const format = sqsQueueFormat(settings.format);
   const items = createItemReader(format);
   let api: SqsApi | undefined;
   let session: SqsSession | undefined;

@@ -26,6 +26,8 @@ export interface RawDelivery {
   readonly tenant?: string | undefined;
   /** The broker's record that brought it. */
   readonly origin?: Origin | undefined;
+  /** Set for the brokers whose group or ordering key replaces the key that a format finds. */
+  readonly broker?: "sqs" | "pubsub" | undefined;
   /** Whether `headers` are those of an HTTP request. */
   readonly isRequest?: boolean | undefined;
   /** Resolves when `readAsync` may decompress this delivery to a large size. One such request of a route is in memory at a time. */

@@ -52,10 +52,10 @@ export function unreadFingerprint({ rejected }: RejectedMessage): string | undef
 export function deliveryText({ rejected, bytes }: RejectedMessage): string | undefined {
   const kept = noted.get(rejected);
   if (kept === undefined) return undefined;
-  const { body, headers, properties, key, channel, tenant } = kept.delivery;
+  const { body, headers, properties, key, channel, tenant, broker } = kept.delivery;
   const whole = typeof body === "string" ? Buffer.from(body) : body;
   const isPayload = whole === null || bytes === null ? whole === bytes : Buffer.compare(whole, bytes) === 0;
-  const around = { properties, key, channel, tenant };
+  const around = { properties, key, channel, tenant, broker };
   const delivery =
     !isPayload && (whole?.byteLength ?? 0) > maxBodyBytes
       ? around

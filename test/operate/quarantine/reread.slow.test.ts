@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test, type TestContext } from "node:test";
-import { sqs } from "../../../src/brokers/sqs/source.ts";
+import { pubsubDelivery, pubsubFormat } from "../../../src/brokers/pubsub/pubsub-format.ts";
+import { readRaw } from "../../../src/brokers/sqs/raw-message.ts";
+import { sqsQueueFormat } from "../../../src/message/formats/broker-format.ts";
 import { createItemReader } from "../../../src/message/formats/read-items.ts";
 import { createAdmin, formats, PermanentError, postgres, type MessageHandler } from "../../../src/index.ts";
 import type { Format, RawDelivery } from "../../../src/message/formats/format.ts";
@@ -274,18 +276,29 @@ test("erase reaches the entry of a delivery that was read again", async (t) => {
   assert.deepEqual([entry!.key, entry!.error], [undefined, "erased"]);
 });
 
-test("a delivery of a FIFO queue that is read again has its group as the key", async (t) => {
-  const { receive, retryAll, work, applied } = await shop(t);
-  const { state, format } = registry(formats.json({ idPath: "/id", producer: "shop", keyPath: "/account" }));
-  const queueUrl = "http://127.0.0.1/1/orders.fifo";
-  const ofSource = sqs({
-    client: { send: () => assert.fail() },
-    queueUrl,
-    identity: format,
-  }).format!;
-  await receive(ofSource, { body: encoded({ id: "a", account: "ann" }), key: "group" });
-  state.is = "complete";
-  await retryAll();
-  await work(ofSource);
-  assert.match(applied.join(), /^shop a group /);
-});
+const inSns = (Message: string) =>
+  JSON.stringify({ Type: "Notification", MessageId: "n", TopicArn: "arn", Message });
+const fromFifo = (format: Format, Body: string) =>
+  readRaw(
+    { MessageId: "m", Body, Attributes: { MessageGroupId: "group" } },
+    { queueName: "orders.fifo", fifo: true, items: createItemReader(sqsQueueFormat(format)) },
+  );
+const inGroups = {
+  "a FIFO queue": fromFifo,
+  "SNS and a FIFO queue": (format: Format, body: string) => fromFifo(format, inSns(body)),
+  "an ordered subscription": (format: Format, body: string) =>
+    createItemReader(pubsubFormat(format)).read(
+      pubsubDelivery({ messageId: "m", body, attributes: {}, orderingKey: "group" }, { channel: "orders" }),
+    ),
+};
+
+for (const [name, read] of Object.entries(inGroups))
+  test(`a delivery of ${name} keeps its group as the key, if a worker without the source reads it again`, async (t) => {
+    const { inbox, handler, retryAll, work, applied } = await shop(t);
+    const broken = formats.custom(() => assert.fail("a bad release"));
+    for (const one of read(broken, JSON.stringify({ id: "a", account: "ann" })))
+      await inbox.process(one, handler);
+    assert.deepEqual(await retryAll(), [1, 0]);
+    await work(formats.json({ idPath: "/id", producer: "shop", keyPath: "/account" }));
+    assert.match(applied.join(), /^shop a group /);
+  });
