@@ -87,6 +87,6 @@ async function answerBatch(messages: readonly Received[], verified: VerifiedRequ
   const processed = await settle(messages, (call) => options.engine.processBatch(messages, call));
   return (
     (await refusalResponse(messages, processed, verified)) ??
-    combinedResponse(processed, settings.settledStatus)
+    combinedResponse(messages, processed, settings.settledStatus)
   );
 }

@@ -1,3 +1,5 @@
+import { identityDigest } from "../../message/identity.ts";
+import { isRejected, type Received } from "../../message/message.ts";
 import type { Outcome, Processed } from "../../message/outcome.ts";
 import { codeOf } from "../../errors.ts";
 import { problemResponse } from "./problem.ts";
@@ -41,16 +43,23 @@ export function outcomeResponse(
 }
 
 /** Returns one response for several messages: 503 if any of them must be sent again, and 422 if no repeat would help. */
-export function combinedResponse(all: readonly Processed[], settledStatus: number | undefined): Response {
+export function combinedResponse(
+  messages: readonly Received[],
+  all: readonly Processed[],
+  settledStatus: number | undefined,
+): Response {
   const again = all.filter(({ settle }) => settle === "retry");
   if (again.length === 0) {
     const kept = all.find((one) => !isDone(one));
     return outcomeResponse(kept ?? all[0]!, settledStatus);
   }
-  // A message that stands behind a failed one is `busy`.
-  const failed = again.filter(({ outcome }) => outcome !== "busy");
-  if (failed.length > 0 && failed.every(({ error }) => lasting.includes(codeOf(error))))
-    return outcomeResponse(failed[0]!);
+  const isRefused = ({ settle, error }: Processed): boolean =>
+    settle === "retry" && lasting.includes(codeOf(error));
+  const ids = messages.map((one) => (isRejected(one) ? one : identityDigest("", one)));
+  const refused = new Set(ids.filter((_, at) => isRefused(all[at]!)));
+  // The second copy of a refused message is `busy` at every repeat.
+  if (all.every(({ settle }, at) => settle === "ack" || refused.has(ids[at]!)))
+    return outcomeResponse(again.find(isRefused)!);
   const retryAfterMs = Math.max(...again.map((one) => one.retryAfterMs ?? 0));
   const title = "Not every message of the request could be handled.";
   return problemResponse({ status: 503, code: "try-again", title, retryAfterMs });
