@@ -13,6 +13,7 @@ import {
   type MessageHandler,
 } from "../../src/index.ts";
 import { stripe } from "../../src/senders.ts";
+import { listFailing } from "../../src/store/stuck/failing.ts";
 import { cases, signed } from "../senders/support.ts";
 import { gate, until } from "../support/wait.ts";
 import { by, fail, senders, vendorShop } from "./kept-support.ts";
@@ -248,3 +249,33 @@ test("with keepFailed: false, a list that has a conflict twice gets 422", async 
   payload = "2";
   assert.equal(await one.status(1), 422);
 });
+
+test("with keepFailed: false, a list gets 503 if a message beside the refused one is only busy", async (t) => {
+  const list = formats.custom(({ body }) => {
+    const ids = (JSON.parse(Buffer.from(body!).toString()) as { id: string }).id.split("");
+    return ids.map((id) => ({ producer: "vendor", id, payload: "{}" }));
+  });
+  const [began, end] = [gate(), gate()];
+  const handler: MessageHandler = ({ id }) => (id === "a" ? quarantine("no") : (began.open(), end.opened));
+  const { replica } = await vendorShop(t, { ...plain(false), format: list, handler });
+  const slow = replica().status("b");
+  await began.opened;
+  const other = replica();
+  assert.equal(await other.status("ab"), 503);
+  end.open();
+  assert.deepEqual([await slow, await other.status("ab")], [204, 422]);
+});
+
+for (const [answer, status] of [
+  [() => quarantine("no"), 422],
+  [() => new Response(null, { status: 402 }), 402],
+] as const)
+  test(`with keepFailed: false, a failed message is no longer awaited after a final ${status}`, async (t) => {
+    const { replica, state, store } = await vendorShop(t, plain(false));
+    const one = replica();
+    const awaited = async () => (await listFailing(store)).map(({ waitsFor }) => waitsFor);
+    state.trouble = fail;
+    assert.deepEqual([await one.status(1), await awaited()], [500, ["sender"]]);
+    state.trouble = answer;
+    assert.deepEqual([await one.status(1), await awaited()], [status, []]);
+  });

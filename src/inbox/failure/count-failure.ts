@@ -1,6 +1,7 @@
 import { ignore } from "../../errors.ts";
 import { isStoreAway } from "../../store/outage.ts";
 import {
+  forgetAwaited,
   forgetHeld,
   recordAttempt,
   recordAwaited,
@@ -44,6 +45,10 @@ export async function noteUncounted(
   const attempt = { ...item, code, error: storedError(context.store, error) };
   await recordAwaited(context.store, context.name, attempt).catch(warnIn(context));
 }
+
+/** After a final answer, the sender does not come again, so its earlier failures must not be reported. Never rejects. */
+export const awaitNoLonger = (context: LaneContext, { digest }: Item): Promise<void> =>
+  forgetAwaited(context.store, context.name.consumer, digest).catch(warnIn(context));
 
 const held = new WeakSet<Item>();
 

@@ -10,7 +10,7 @@ import { freeIdOf } from "../claim/claiming.ts";
 import type { Doubtful } from "../claim/known.ts";
 import { peekAtClaims } from "../claim/peek.ts";
 import { takeSecondId } from "../claim/second-id.ts";
-import { countFailure, noteUncounted } from "../failure/count-failure.ts";
+import { awaitNoLonger, countFailure, noteUncounted } from "../failure/count-failure.ts";
 import { isRefusal } from "../failure/failure.ts";
 import { giveBackEndings, knownEndings } from "../failure/give-back.ts";
 import { putOff } from "../failure/put-off.ts";
@@ -20,7 +20,7 @@ import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { logDeclined } from "../report/report-ignored.ts";
 import { claimByIdOrCopy } from "../stored-webhooks/claim-copies.ts";
-import { storesNothing } from "../stored-webhooks/webhook-rules.ts";
+import { isAnsweredNo, storesNothing } from "../stored-webhooks/webhook-rules.ts";
 import type { Counting, Ending, Onward, Recorded, Setback, Step, Verdict } from "./steps.ts";
 
 type VerdictOf<Name extends Verdict["verdict"]> = Extract<Verdict, { readonly verdict: Name }>;
@@ -47,14 +47,14 @@ export async function record(context: LaneContext, verdict: Verdict): Promise<Re
     case "hold":
       return waitInLane(context, item, verdict);
     case "quarantine":
-      if (storesNothing(item, verdict.error)) return turnAway(item, verdict);
+      if (storesNothing(item, verdict.error)) return turnAway(context, item, verdict);
       // Before the entry exists, so that no repeat finds it without the status.
       if (isRefusal(verdict.error))
         await noteRefusal(context.store, [item.digest], verdict.error.response.status);
       return quarantineItem(context, verdict);
     case "quarantine-whole":
       if (storesNothing(item))
-        return turnAway(item, { code: "payload-conflict", error: verdict.whole.rejected.text });
+        return turnAway(context, item, { code: "payload-conflict", error: verdict.whole.rejected.text });
       return { endings: [{ item, processed: await quarantineWhole(context, item, verdict.whole) }] };
     case "give-back":
       return { endings: giveBackEndings(context, batch, verdict) };
@@ -121,6 +121,7 @@ async function count(context: LaneContext, { batch, failure, waitsIn }: Counting
   const { counts, afterMs } = failure;
   if (waitsIn === "lane") item.deferrals = counts || afterMs !== undefined ? 0 : item.deferrals + 1;
   else if (!counts) await noteUncounted(context, item, failure);
+  if (isAnsweredNo(item, failure.error)) await awaitNoLonger(context, item);
   const before = { attempts: item.pending?.attempts ?? 0, elapsedMs: 0 };
   return {
     trouble: "counted",
@@ -135,10 +136,12 @@ async function count(context: LaneContext, { batch, failure, waitsIn }: Counting
 }
 
 /** An operator could apply from quarantine what the caller was refused. */
-function turnAway(
+async function turnAway(
+  context: LaneContext,
   item: Item,
   { code, error: cause }: Pick<VerdictOf<"quarantine">, "code" | "error">,
-): Recorded {
+): Promise<Recorded> {
+  if (code !== "attempts-exhausted") await awaitNoLonger(context, item);
   const error = new InboxError(code, errorToStore(cause), { cause });
   return {
     endings: [{ item, processed: { outcome: "failed", settle: "retry", retryAfterMs: 1_000, error } }],
