@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { defineConsumer, type ErasedMatching, type MessageHandler } from "../../src/index.ts";
 import { message, quietly, shop } from "../consumer/support.ts";
+import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import { ann, email, leftIn } from "./erase-support.ts";
@@ -10,7 +11,9 @@ import { resultOf } from "../support/failed-call.ts";
 
 const about = (id: string, key?: string) => ({ ...message(id, key), payload: JSON.stringify({ email }) });
 const cases = [undefined, "7d"].flatMap((history) =>
-  ["process", "accept"].flatMap((way) => [undefined, "k"].map((key) => ({ history, way, key }))),
+  ["process", "accept", "processInTransaction"].flatMap((way) =>
+    [undefined, "k"].map((key) => ({ history, way, key })),
+  ),
 );
 
 for (const { history, way, key } of cases)
@@ -26,6 +29,13 @@ for (const { history, way, key } of cases)
     const consumer = closing(defineConsumer({ ...options, routes }));
     await consumer.route("orders").process(about("order"));
     if (way === "process") await consumer.route("requests").process(about("redact", key));
+    else if (way === "processInTransaction")
+      await inTransaction(pool, (tx) =>
+        consumer.route("requests").processInTransaction(tx, about("redact", key), async () => {
+          await tx.query("select");
+          results.push(await erase());
+        }),
+      );
     else {
       await consumer.route("requests").accept(about("redact", key));
       await consumer.start(quietly);

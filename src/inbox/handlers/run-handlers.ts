@@ -15,6 +15,7 @@ import { ownWay, type Way } from "../sharing/sharing.ts";
 import type { CommitCallback } from "./after-commit.ts";
 import { asCaller } from "./as-caller.ts";
 import { callHandler, mustRunAlone } from "./call-handler.ts";
+import { inHandOf } from "./in-hand-of.ts";
 import type { Claimed } from "../claim/claiming.ts";
 import { Blame } from "../attempt/blame.ts";
 import type { Interrupt } from "./interrupt.ts";
@@ -144,15 +145,7 @@ export async function runHandlers(
   }
 }
 
-function inHandOf({ store, name, settings }: LaneContext, items: Batch): InHand | undefined {
-  const entersHistory = settings.route.historyMs !== undefined;
-  if (!entersHistory && !items.some(isStored)) return undefined;
-  return { schema: store.schema, consumer: name.consumer, items, entersHistory };
-}
-
 const needsDecision = ({ pending }: Item): boolean => pending?.needsDecision === true;
-
-const isStored = ({ pending, copy }: Item): boolean => (pending ?? copy) !== undefined;
 
 type Done = Pick<Ran, "ran" | "results">;
 
