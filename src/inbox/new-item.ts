@@ -5,7 +5,7 @@ import { createItem, type Item, type ItemOrigin } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
 import { readEntity } from "./claim/read-version.ts";
 
-/** Makes an item of a message that has just arrived, and is for the route's handler now. */
+/** Makes an item of a message that has just arrived, and is for the route's handler. If it is stored, its row says whether it was a webhook. */
 export function itemToHandle(context: LaneContext, message: Message, origin: Arrival): Item {
   const { route, storesWebhooks } = context.settings;
   const source = origin.source ?? route.storesAs;
@@ -14,7 +14,7 @@ export function itemToHandle(context: LaneContext, message: Message, origin: Arr
 
 type Arrival = Omit<ItemOrigin, "source" | "pending"> & { readonly source?: string | undefined };
 
-/** Makes an item of a message that has just arrived. */
+/** Makes an item of a message whose way in may be unknown. */
 export function newItem(
   { identify, settings: { protect, log, route } }: LaneContext,
   message: Message,

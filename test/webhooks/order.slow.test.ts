@@ -1,7 +1,15 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { idempotent, PermanentError, quarantine, retryIn } from "../../src/index.ts";
+import {
+  idempotent,
+  PermanentError,
+  quarantine,
+  retryIn,
+  type Message,
+  type RouteContext,
+} from "../../src/index.ts";
+import { inTransaction } from "../outbox/support.ts";
 import { gate, until } from "../support/wait.ts";
 import { by, entries, fail, senders, vendorShop } from "./kept-support.ts";
 
@@ -335,4 +343,24 @@ for (const [name, sender] of Object.entries(senders))
     assert.equal((await waiting()).length, 1);
     assert.match(logged.join(), /cannot be acknowledged yet, because no worker would apply it/);
     assert.doesNotMatch(logged.join(), /not (be )?stored/);
+  });
+
+for (const way of ["accept", "acceptInTransaction"] as const)
+  test(`a message from ${way} is no webhook on a webhook's route: it has no request, and keeps its order`, async (t) => {
+    const runs: [string, Request | undefined][] = [];
+    const handler = ({ id }: Message, { request }: RouteContext) => {
+      runs.push([id, request]);
+      return id === "1" ? quarantine("not yet") : undefined;
+    };
+    const { replica, pool } = await vendorShop(t, { handler });
+    const { consumer, runDue } = replica();
+    const route = consumer.route("a" as never);
+    for (const id of ["1", "2"]) {
+      const message = { producer: "vendor", id, key: "k", json: {} };
+      await (way === "accept"
+        ? route.accept(message)
+        : inTransaction(pool, (tx) => route.acceptInTransaction(tx, message)));
+    }
+    await runDue();
+    assert.deepEqual(runs, [["1", undefined]]);
   });
