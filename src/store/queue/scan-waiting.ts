@@ -3,6 +3,7 @@ import { onlyValue, query, queryByIndex, type StoreCore, type StoreFacts } from 
 import { unreadableBy, type Unreadable } from "../history/history-row.ts";
 import { storedBody, type Body, type BodyRow } from "../sealer.ts";
 import { sievedSql, type TextSieve } from "../text-sieve.ts";
+import { nearKey } from "./by-key.ts";
 import {
   bundledSql,
   filterValues,
@@ -57,12 +58,13 @@ const firstPlaces = (condition: string): string => `
           where w.position > $11::text::bigint and ${condition} and ${matches} order by w.position limit $16::int)`;
 
 /**
- * The next `$16` places after the position `$11`. If most rows match, by primary key, and otherwise by the indexes of the queue's states.
+ * The next `$16` places after the position `$11`. If most rows match, by primary key, and otherwise by the indexes of the queue's states or of a key.
  * It lists all effects of a bundle, which has at most 1,024 positions.
  */
 const placesSql = `
 select concat('[', string_agg('["' || p.position || '",' || p.bytes || ']', ',' order by p.position), ']')
-  from (${firstPlaces(`(w.state = 'ready' or w.state = 'scheduled' or w.state = 'behind') and ($1::text is null or starts_with(w.queue, '>') = starts_with($1::text, '>'))`)}
+  from (${firstPlaces(`(w.state = 'ready' or w.state = 'scheduled' or w.state = 'behind') and ($1::text is null or starts_with(w.queue, '>') = starts_with($1::text, '>'))
+            and ${nearKey("$6")}`)}
         union all
         ${firstPlaces(`$15::boolean and w.state like 'quarantined%'`)}
         union all
