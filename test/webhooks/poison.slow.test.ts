@@ -40,13 +40,15 @@ async function supervised(t: TestContext, leaseMs: number) {
 }
 
 test("a webhook that kills its process is kept from its second delivery, before any lease has run out", async (t) => {
-  const { deliver, admin, bookings, everStored } = await supervised(t, 600_000);
+  const { deliver, admin, bookings, everStored, pool } = await supervised(t, 600_000);
   assert.deepEqual([await deliver("before"), await everStored()], [204, null]);
   assert.deepEqual([await deliver("poison"), await deliver("poison")], ["died", "died"]);
   assert.deepEqual(
     (await admin.listWaiting({})).map(({ messageId }) => messageId),
     ["poison"],
   );
+  // After five seconds, the worker would try the copy, and die during another delivery.
+  await pool.query("update inbox.waiting set due_at = now() + interval '1 hour'");
   // Other webhooks are stored first too, and get their usual answers.
   const answers = [];
   for (const id of ["poison", "after", "after", "before", "answered", "refused"])

@@ -38,7 +38,12 @@ export async function requestElsewhere(
 
 /** Another program requests wrong mails, and the operator cancels them. Their delay outlasts the case, so the oracle finds any that is left. */
 export async function cancelWrongMails(world: World): Promise<void> {
-  const mail = () => ({ id: randomUUID(), destination, json: "You owe NaN", delayMs: 300 * 86_400_000 });
+  const mail = () => ({
+    id: randomUUID(),
+    destination,
+    json: { text: "You owe NaN" },
+    delayMs: 300 * 86_400_000,
+  });
   const mails = [mail(), mail(), mail()];
   await requestElsewhere(world, mails);
   world.journal.wrongMails.push(...mails.map(({ id }) => id));

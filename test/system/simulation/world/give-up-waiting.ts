@@ -9,8 +9,12 @@ export async function giveUpWaiting(world: World, random: Random): Promise<strin
   const { journal, database } = world;
   const sent = await sendAlike(world, random, 8, { type: "paid" });
   await world.eventually("healthy keys go on", async () => {
-    // With `order: "block"`, a failed message runs again without being stored.
-    if (sent.some(({ body }) => (journal.failed.get(body.id) ?? 0) > 2)) return undefined;
+    // With `order: "block"`, a failed message runs again without being stored. It keeps its lane, so earlier ones may have all lanes.
+    const unacknowledged = [...journal.sent.values()].filter(
+      ({ acknowledgedAt }) => acknowledgedAt === undefined,
+    );
+    const watched = world.setup.order === "block" ? [...sent, ...unacknowledged] : sent;
+    if (watched.some(({ body }) => (journal.failed.get(body.id) ?? 0) > 2)) return undefined;
     for (const schema of database.schemas)
       if ((await world.admin(schema).giveUp({ consumer }, decider, { dryRun: true })).matched > 0)
         return undefined;
