@@ -136,8 +136,6 @@ export interface FormatNotes {
   readonly scopeMode?: FingerprintMode | undefined;
   /** What all its copies have in common, if their ids may differ. See `takeFirstIds`. */
   readonly copyName?: string | undefined;
-  /** The body of the whole delivery, before it was decoded, unwrapped or split. Also the line of a file in which that was found. */
-  readonly deliveredAs?: readonly (Uint8Array | string | null)[] | undefined;
   /** Logged once by each inbox, so it must not quote the message. */
   readonly warning?: string | undefined;
   /** Set by `byType` if no handler takes the message. That it is applied then says nothing about the handlers. */

@@ -1,4 +1,4 @@
-import { addNotes, withOrigin } from "../../message/create-message.ts";
+import { withOrigin } from "../../message/create-message.ts";
 import { documentDeliveries, forCaptures } from "../../message/formats/captured.ts";
 import { readCloudEvent } from "../../message/formats/cloudevents.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
@@ -35,9 +35,7 @@ export function createLineReader(options: ReadLineOptions): LineReader {
   const read = (bytes: Buffer): readonly Received[] =>
     // A shortcut for structured events, which takes half the time. In a captured message, the quotes would be escaped.
     (identity === "cloudevents" ? structuredEvent(bytes, tenant) : undefined) ??
-    documentDeliveries(bytes, fileName, format).flatMap((delivery) =>
-      items.read({ ...delivery, tenant }, bytes),
-    );
+    documentDeliveries(bytes, fileName, format).flatMap((delivery) => items.read({ ...delivery, tenant }));
   return {
     ignored: items.ignored,
     read(line) {
@@ -69,7 +67,6 @@ const openBrace = 0x7b;
 function structuredEvent(bytes: Buffer, tenant: string | undefined): readonly Received[] | undefined {
   if (bytes[0] !== openBrace || !bytes.includes('"specversion"')) return undefined;
   const event = readCloudEvent(bytes, { tenant });
-  addNotes(event, { deliveredAs: [bytes] });
   // The line may hold several events.
   return isRejected(event) ? undefined : [event];
 }

@@ -1,14 +1,13 @@
 import { collectItems, type Format, type RawDelivery, type ReadItem, readAsync } from "./format.ts";
 import { messagesOf } from "./messages-of.ts";
 import { afterDecoding, isUndecoded } from "./undecoded.ts";
-import { addNotes, withOrigin } from "../create-message.ts";
+import { withOrigin } from "../create-message.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";
 import type { Received } from "../message.ts";
 
 /** Reads the messages of a delivery, in order, and counts the parts that are not messages. */
 export interface ItemReader {
-  /** `line`: the line of a file in which the delivery was found. */
-  read(delivery: RawDelivery, line?: Uint8Array): readonly Received[];
+  read(delivery: RawDelivery): readonly Received[];
   /** Does the same, and unpacks compressed parts without blocking the process. */
   readAsync(delivery: RawDelivery): Promise<readonly Received[]>;
   /** Counts the parts that are not messages, by reason. */
@@ -27,12 +26,7 @@ export function createItemReader(format: Format, maxMessages = maxMessagesPerDel
     const name = counts.has(short) || counts.size < maxReasons ? short : "other reasons";
     counts.set(name, (counts.get(name) ?? 0) + 1);
   };
-  const messagesIn = (
-    delivery: RawDelivery,
-    items: readonly ReadItem[],
-    line?: Uint8Array,
-  ): readonly Received[] => {
-    const deliveredAs = line === undefined ? [delivery.body] : [delivery.body, line];
+  const messagesIn = (delivery: RawDelivery, items: readonly ReadItem[]): readonly Received[] => {
     // A custom format may ignore the limit.
     const all = collectItems(delivery, items, maxMessages).flatMap((item) => {
       if (item.kind === "ignored") {
@@ -40,18 +34,17 @@ export function createItemReader(format: Format, maxMessages = maxMessagesPerDel
         return [];
       }
       const received = withOrigin(item.received, delivery.origin);
-      addNotes(received, { deliveredAs });
       if (!isUndecoded(received)) return [received];
       return [
         afterDecoding(received, (decoded) =>
-          messagesIn(delivery, decoded, line).map((one) => ({ ...item, received: one })),
+          messagesIn(delivery, decoded).map((one) => ({ ...item, received: one })),
         ),
       ];
     });
     return messagesOf(delivery, all);
   };
   return {
-    read: (delivery, line) => messagesIn(delivery, format.read(delivery, maxMessages), line),
+    read: (delivery) => messagesIn(delivery, format.read(delivery, maxMessages)),
     readAsync: async (delivery) => messagesIn(delivery, await readAsync(format, delivery, maxMessages)),
     ignored: () => Object.fromEntries(counts),
   };
