@@ -257,7 +257,7 @@ test("purge deletes only what was decided long ago, and --dry-run nothing", asyn
   const look = await inbox("quarantine", "purge", "--decided-before", "0s", "--dry-run", "--json");
   assert.deepEqual(objects(look.stdout), [{ entries: 1 }]);
   const young = await inbox("quarantine", "purge", "--decided-before", "90d", "--json", ...why);
-  assert.deepEqual(objects(young.stdout), [{ deleted: 0, removed: 0 }]);
+  assert.deepEqual(objects(young.stdout), [{ deleted: 0 }]);
   const purged = await inbox("quarantine", "purge", "--decided-before", "0s", "--by", "ann", ...why);
   assert.equal(purged.code, 0, purged.stderr);
   assert.match(purged.stderr, /1 entry deleted/);

@@ -71,8 +71,7 @@ export const quarantineListCommand = (io: Io): Command =>
           return;
         }
         const rows = await admin.listQuarantine({ ...filter, limit, after });
-        const withOldName = rows.map((row) => ({ ...row, againOf: row.previousId }));
-        printRows<QuarantineRow>(io, withOldName, { ...output, cells: entryColumns(withOldName) });
+        printRows(io, rows, { ...output, cells: entryColumns(rows) });
         if (rows.length === limit) io.say(`There may be more: --after ${rows.at(-1)?.id}`);
       }),
     );

@@ -45,7 +45,7 @@ export const quarantinePurgeCommand = (io: Io): Command =>
         const decider = await deciderOf(io, options);
         using signal = stopSignal(io);
         const deleted = await admin.purge(chosen, decider, signal);
-        if (json) io.print(JSON.stringify({ deleted, removed: deleted }));
+        if (json) io.print(JSON.stringify({ deleted }));
         io.say(`${counted(deleted, "entry", "entries")} deleted.`);
         if (deleted >= entries || (await admin.countPurgeable(chosen)) === 0) return;
         io.say("Some entries are left. Run the command again.");

@@ -45,7 +45,7 @@ export const replayRetireCommand = (io: Io): Command =>
           ["still waiting", found.waiting],
           ["running processes", found.workers],
         ]);
-        io.print(json ? JSON.stringify({ ...found, pending: found.waiting }) : facts.join("\n"));
+        io.print(json ? JSON.stringify(found) : facts.join("\n"));
         if (!dryRun) io.say(`${cell(consumer)} is retired. ${cell(successor)} has taken over.`);
         if (shortfallOf(found) > allowMissing) io.end(exitCodes.foundSomething);
       }),
