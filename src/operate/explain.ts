@@ -182,10 +182,7 @@ async function withContent(store: Store, redaction: Redaction, one: Explanation)
   if (one.resend !== undefined && one.effectHistory !== undefined) return one;
   const stored = one.waiting !== undefined || one.inBundle ? await waitingBody(store, one) : undefined;
   if (stored === undefined) return one;
-  const { body, unreadable } = showOpened(redaction.of(one), stored.body);
-  // An effect has a note for the relay there.
-  const origin = one.destination === undefined ? body?.origin : undefined;
-  return { ...one, content: { ...stored, body: body && { ...body, origin }, unreadable } };
+  return { ...one, content: { ...stored, ...showOpened(redaction, one, stored.body) } };
 }
 
 /** Explains messages and effects by their whole names, without `content` and `causedBy`. */

@@ -6,6 +6,7 @@ import { payloadDiff } from "./payload-diff.ts";
 import type { Redaction } from "./redact.ts";
 import { bodyOf, versionOf } from "./repair-message.ts";
 import { comparable, showPayload, type ShownPayload } from "./shown-body.ts";
+import type { QueueFilter } from "../store/queue/queue-name.ts";
 
 /** A body with sensitive parts redacted. */
 export interface ShownBody {
@@ -62,9 +63,10 @@ export const showRepair = async (
   diff: await shownDiff(redaction, bodyOf(entry).payload, repair.payload),
 });
 
-const showBody = (
+/** Redacts the body of a message or an effect. */
+export const showBody = (
   redaction: Redaction,
-  { destination }: QuarantineEntry,
+  { destination }: QueueFilter,
   { headers, payload, origin, topic }: Body,
   version?: string,
 ): ShownBody => ({

@@ -9,14 +9,15 @@ import type { Body } from "../store/sealer.ts";
 import type { Store } from "../store/store.ts";
 import { aSearchTime, messageFields, pageFields, queueFields, timeFields } from "./admin-fields.ts";
 import type { Redaction } from "./redact.ts";
-import type { ShownBody } from "./show-entry.ts";
-import { comparable, showPayload } from "./shown-body.ts";
+import { showBody, type ShownBody } from "./show-entry.ts";
+import { comparable } from "./shown-body.ts";
 import { emptyRangeText } from "./typed-input.ts";
 import type { EffectHistoryOutcome } from "../store/history/destination-history.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import { keepsHistory } from "../store/queue/route-names.ts";
 import type { HistoryOutcome } from "../store/history/keep.ts";
 import type { TraceName } from "../store/explain/find-traces.ts";
+import type { Owned } from "../message/hidden.ts";
 
 /** Which messages of the history to list. Everything that is given must match. */
 export interface HistoryListOptions<Outcome = HistoryOutcome> extends HistoryFilter<Outcome> {
@@ -140,26 +141,16 @@ export async function showHistory<Outcome>(
   redaction: Redaction,
   entry: HistoryEntry<Outcome>,
 ): Promise<ShownHistory<Outcome>> {
-  const { body, unreadable } = showOpened(redaction.of(entry.row), await entry.open());
-  // An effect has a note for the relay there.
-  const origin = entry.row.destination === undefined ? body?.origin : undefined;
-  return { ...entry.row, body: body && { ...body, origin }, unreadable };
+  return { ...entry.row, ...showOpened(redaction, entry.row, await entry.open()) };
 }
 
 /** A redacted body, or the reason why there is none. */
 export type ShownOpened = Pick<ShownHistory, "body" | "unreadable">;
 
-/** Redacts a body, if it could be decrypted. */
-export function showOpened(redaction: Redaction, body: Body | Unreadable): ShownOpened {
+/** Redacts the body of `item`, if it could be decrypted. */
+export function showOpened(redaction: Redaction, item: Owned, body: Body | Unreadable): ShownOpened {
   if (typeof body === "string") return { body: undefined, unreadable: body };
-  const headers = redaction.headers(body.headers);
-  const shown = {
-    headers,
-    payload: showPayload(redaction, body.payload),
-    origin: body.origin,
-    ...(body.topic && { topic: body.topic }),
-  };
-  return { body: shown, unreadable: undefined };
+  return { body: showBody(redaction.of(item), item, body), unreadable: undefined };
 }
 
 /** Resolves with `undefined` if the role has no right on the history. A role that was made for an earlier release may lack it. */
