@@ -30,6 +30,7 @@ import type { QueueFilter } from "../store/queue/queue-name.ts";
 import { ownRoutes } from "../store/queue/route-names.ts";
 import { ownHidden } from "../message/hidden.ts";
 import { unlessThrown } from "../errors.ts";
+import { createRedaction, type Redaction } from "../operate/redact.ts";
 
 /** A command with the options that all have. `notes` stand below its options, in lines of at most 80 characters. */
 export const command = (name: string, description: string, notes = ""): Command =>
@@ -86,6 +87,7 @@ export interface Opened {
   /** The declared consumer, if the command line names its module. */
   readonly parts: OpenConsumer | undefined;
   readonly config: Config;
+  readonly redaction: Redaction;
   /** The database for people, without secrets. */
   readonly description: string;
 }
@@ -133,6 +135,7 @@ export async function withStore<Result>(
       pool,
       parts,
       config,
+      redaction: createRedaction(config),
       description,
     });
   } finally {

@@ -1,6 +1,5 @@
 import { answerLines, cancelResult, carryOutCancel } from "../../operate/cancel-matching.ts";
 import { cancelGaps, noFilterText, planCancel, type CancelSearch } from "../../operate/plan-cancel.ts";
-import { createRedaction } from "../../operate/redact.ts";
 import { confirmAtMost, deciderOf, type DecisionOptions, type Opened } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { refuseMisspelt } from "../flags/named.ts";
@@ -26,17 +25,12 @@ function filterText({ destination: _, ...filter }: CancelSearch): string {
 }
 
 /** `inbox cancel` without an id: cancels all waiting effects that match. */
-export async function cancelByFilter(
-  io: Io,
-  { store, config }: Opened,
-  options: CancelOptions,
-): Promise<void> {
+export async function cancelByFilter(io: Io, opened: Opened, options: CancelOptions): Promise<void> {
   const { destination, atMost, dryRun, json } = options;
-  const reader = { store, redaction: createRedaction(config) };
   const search = { ...pick(options, searchFields), destination };
-  const plan = await planCancel(reader, search, { atMost: dryRun ? 0 : atMost });
+  const plan = await planCancel(opened, search, { atMost: dryRun ? 0 : atMost });
   const { matched: count, examples } = plan.preview;
-  if (count === 0) await refuseMisspelt(io, store, options);
+  if (count === 0) await refuseMisspelt(io, opened.store, options);
   const fit = counted(count, "waiting effect matches", "waiting effects match");
   const gaps = cancelGaps(plan.preview);
   io.say(`Destination: ${cell(destination)}. Filter: ${filterText(plan.search)}.`);
@@ -51,7 +45,7 @@ export async function cancelByFilter(
     return io.end(gaps.length > 0 ? exitCodes.foundSomething : exitCodes.fine);
   }
   const onProgress = (done: number): void => io.status(`${done} of ${count}`);
-  const result = await carryOutCancel(reader, plan, { ...(await deciderOf(io, options)), onProgress });
+  const result = await carryOutCancel(opened, plan, { ...(await deciderOf(io, options)), onProgress });
   if (json) io.print(JSON.stringify(result));
   else for (const id of result.mayHaveBeenSent) io.print(`may-have-been-sent ${cell(id, 1_024)}`);
   for (const line of answerLines(result)) io.say(line);

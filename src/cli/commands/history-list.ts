@@ -14,7 +14,6 @@ import { time, wholeNumber } from "../flags/options.ts";
 import { routeFilter } from "../flags/quarantine-filter.ts";
 import type { Io } from "../io.ts";
 import { printRows, withTenant, type Value } from "../output/table.ts";
-import { createRedaction } from "../../operate/redact.ts";
 import { pick } from "../../util/options/option-rules.ts";
 import { messageFields } from "../../operate/admin-fields.ts";
 
@@ -75,7 +74,7 @@ export const historyListCommand = (io: Io): Command =>
     .option("--limit <n>", "the maximum number of lines to print", wholeNumber(1, 1_000), 100)
     .option("--after <cursor>", "continue from where an earlier list ended")
     .action((options: Options) =>
-      withStore(io, options, async ({ store, config }) => {
+      withStore(io, options, async ({ store, redaction }) => {
         const { from, since = from, until, text, after, limit, json } = options;
         const { consumer, route, destination, outcome } = options;
         const filter = {
@@ -88,7 +87,7 @@ export const historyListCommand = (io: Io): Command =>
           until,
         };
         const search = { ...filter, text, after, limit, withinMs: options.exhaustive ? Infinity : undefined };
-        const page = await listHistory(store, createRedaction(config), search);
+        const page = await listHistory(store, redaction, search);
         const { rows, next, stoppedAt } = page;
         const gaps = historyGaps(page);
         const isSure = rows.length === 0 && gaps.length === 0;

@@ -1,5 +1,4 @@
 import { carryOutGiveUp, givenUpLines, planGiveUp } from "../../operate/give-up.ts";
-import { createRedaction } from "../../operate/redact.ts";
 import { waitingGaps, type WaitingSearch, searchFields } from "../../operate/search-waiting.ts";
 import { confirmAtMost, deciderOf, type DecisionOptions, type Opened } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
@@ -15,15 +14,14 @@ export interface GiveUpFlags extends DecisionOptions, WaitingSearch {
 }
 
 /** `inbox waiting --give-up`: moves the failed messages that match to quarantine. */
-export async function giveUpWaiting(io: Io, { store, config }: Opened, options: GiveUpFlags): Promise<void> {
+export async function giveUpWaiting(io: Io, opened: Opened, options: GiveUpFlags): Promise<void> {
   const { atMost, dryRun, json } = options;
   // The confirmed number would count for each schema again.
   if (io.manySchemas !== undefined && !dryRun)
     throw new UsageError("--give-up works with one schema. Name it with --schema. --dry-run looks in all.");
-  const reader = { store, redaction: createRedaction(config) };
-  const plan = await planGiveUp(reader, pick(options, searchFields), { atMost: dryRun ? 0 : atMost });
+  const plan = await planGiveUp(opened, pick(options, searchFields), { atMost: dryRun ? 0 : atMost });
   const { matched: count, examples } = plan.preview;
-  if (count === 0) await refuseMisspelt(io, store, options);
+  if (count === 0) await refuseMisspelt(io, opened.store, options);
   const fit = counted(count, "failed message matches", "failed messages match");
   const refused = "Nothing was quarantined.";
   const gaps = waitingGaps(plan.preview);
@@ -37,7 +35,7 @@ export async function giveUpWaiting(io: Io, { store, config }: Opened, options: 
     if (count > 0) io.say(`To give up, leave out --dry-run, and give --at-most ${count} and --why.`);
   } else {
     const onProgress = (done: number): void => io.status(`${done} of ${count}`);
-    result = await carryOutGiveUp(reader, plan, { ...(await deciderOf(io, options)), onProgress });
+    result = await carryOutGiveUp(opened, plan, { ...(await deciderOf(io, options)), onProgress });
   }
   if (json) io.print(JSON.stringify(result));
   for (const line of givenUpLines(result)) io.say(line);

@@ -1,7 +1,6 @@
 import { Option, type Command } from "commander";
 import { holdingPauses, pauseEnd } from "../../operate/holding-pauses.ts";
 import { ifAllowed } from "../../operate/show-history.ts";
-import { createRedaction } from "../../operate/redact.ts";
 import { searchWaiting, waitingGaps, withPreviews, searchFields } from "../../operate/search-waiting.ts";
 import { postgres } from "../../store/postgres.ts";
 import { countDelayed, type WaitingFilter, type WaitingRow } from "../../store/queue/list-waiting.ts";
@@ -129,9 +128,9 @@ export const waitingCommand = (io: Io): Command =>
       }),
     );
 
-async function list(io: Io, { admin, store, config }: Opened, options: Options): Promise<void> {
+async function list(io: Io, { admin, store, redaction }: Opened, options: Options): Promise<void> {
   const { limit, after, json, text, since, until } = options;
-  const reader = { store, redaction: createRedaction(config) };
+  const reader = { store, redaction };
   const wanted = { ...pick(options, searchFields), limit, after };
   const page =
     (text ?? since ?? until) === undefined
