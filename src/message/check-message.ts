@@ -1,23 +1,13 @@
 import { hash } from "node:crypto";
 import { isDate, isUint8Array } from "node:util/types";
 import { maxIdBytes, maxKeyBytes, maxProducerBytes, maxTenantBytes, maxTypeBytes } from "./limits.ts";
-import type { RejectionCode } from "./message.ts";
+import type { RejectionCode, MessageInput } from "./message.ts";
 import { isOrigin } from "./origin.ts";
 import { showValue } from "../util/show-value.ts";
 import { isLongerThan, isStorableText } from "./text-rules.ts";
 
 /** An unchecked `MessageInput`: any field may hold anything. */
-export interface MessageCandidate {
-  readonly tenant?: unknown;
-  readonly producer?: unknown;
-  readonly id?: unknown;
-  readonly payload?: unknown;
-  readonly key?: unknown;
-  readonly type?: unknown;
-  readonly time?: unknown;
-  readonly headers?: unknown;
-  readonly origin?: unknown;
-}
+export type MessageCandidate = { readonly [Field in keyof MessageInput]?: unknown };
 
 /** Why a candidate cannot be a message. */
 export interface Fault {
