@@ -62,19 +62,15 @@ export function edifact(options: EdifactOptions = {}): Format {
     findsKey: true,
     settings: JSON.stringify([options.period ?? "ever", options.test ?? "ignore"]),
     read(delivery, maxMessages) {
-      const items = collectItems(delivery, readAll(partsOf(delivery), options), maxMessages);
+      const whole = partsOf(delivery);
+      const all = readInterchanges(whole.body ?? new Uint8Array()).flatMap((one) =>
+        readOne(whole, one, options),
+      );
+      const items = collectItems(delivery, all, maxMessages);
       return items.length === 0 ? ignored("a file without interchanges") : items;
     },
   };
   return withParts(options, format, { makesOwnHeaders: true });
-}
-
-function* readAll(
-  delivery: RawDelivery & { readonly body: Uint8Array | null },
-  options: EdifactOptions,
-): Generator<ReadItem, void> {
-  for (const interchange of readInterchanges(delivery.body ?? new Uint8Array()))
-    yield* readOne(delivery, interchange, options);
 }
 
 function readOne(
