@@ -71,9 +71,10 @@ test("webhooks that are stored in a peak keep the order of their key", async (t)
   );
 });
 
-test("a peak begins with the tenth late request, and ends after five requests have begun in a row, or after ten seconds", () => {
+test("a peak begins with the tenth late request, and ends after five requests have begun in a row, or after ten seconds", (t) => {
   let now = 0;
-  const peak = new Peak(() => now);
+  t.mock.method(performance, "now", () => now);
+  const peak = new Peak();
   const scout = (result: "begun" | "stored") => {
     const request = {};
     assert.deepEqual([peak.admits(request), peak.admits({})], [true, false]);
@@ -93,9 +94,10 @@ test("a peak begins with the tenth late request, and ends after five requests ha
   assert.deepEqual([peak.isOn, peak.late()], [false, false]);
 });
 
-test("requests are refused only while the held bytes are over the limit, and the oldest has waited five seconds", () => {
+test("requests are refused only while the held bytes are over the limit, and the oldest has waited five seconds", (t) => {
   let now = 0;
-  const held = new HeldWebhooks(1024 * 1024, () => now);
+  t.mock.method(performance, "now", () => now);
+  const held = new HeldWebhooks(1024 * 1024);
   const webhookOf = (bytes: number) => [
     receiveMessage({ producer: "p", id: "m", payload: Buffer.alloc(bytes) }),
   ];

@@ -24,7 +24,6 @@ const bytesOf = (one: Received): number =>
  */
 export class HeldWebhooks {
   readonly #mostBytes: number;
-  readonly #now: () => number;
   /** Oldest first. It must not refer to the webhooks, for the reason that `Roster` gives. */
   readonly #held = new Set<Held>();
   readonly #heldAs = new WeakMap<Received, Held>();
@@ -32,14 +31,15 @@ export class HeldWebhooks {
   #bytes = 0;
   #reservedBytes = 0;
 
-  constructor(mostBytes: number, now = (): number => performance.now()) {
+  constructor(mostBytes: number) {
     this.#mostBytes = mostBytes;
-    this.#now = now;
   }
 
   /** Whether new requests must fit into the reserve. */
   get isFull(): boolean {
-    return this.#bytes >= this.#mostBytes && this.#now() - this.#held.values().next().value!.at >= longestMs;
+    return (
+      this.#bytes >= this.#mostBytes && performance.now() - this.#held.values().next().value!.at >= longestMs
+    );
   }
 
   /**
@@ -57,7 +57,7 @@ export class HeldWebhooks {
     for (const one of all) {
       let held = this.#heldAs.get(one);
       if (held === undefined || held.holders === 0) {
-        held = { at: this.#now(), bytes: bytesOf(one), route, isReserved: this.isFull, holders: 0 };
+        held = { at: performance.now(), bytes: bytesOf(one), route, isReserved: this.isFull, holders: 0 };
         this.#heldAs.set(one, held);
         this.#held.add(held);
         this.#count(held, held.bytes);

@@ -13,7 +13,6 @@ const calmMs = 10_000;
  * got one meanwhile.
  */
 export class Peak {
-  readonly #now: () => number;
   #until = -Infinity;
   #begunInARow = 0;
   /** When the last requests found no connection. */
@@ -21,24 +20,20 @@ export class Peak {
   /** The request that tries to begin. */
   #scout: object | undefined;
 
-  constructor(now = (): number => performance.now()) {
-    this.#now = now;
-  }
-
   get isOn(): boolean {
-    return this.#until > -Infinity && this.#now() < this.#until;
+    return this.#until > -Infinity && performance.now() < this.#until;
   }
 
   /** A request has found no connection in time. Returns whether there is a peak now. */
   late(): boolean {
-    const now = this.#now();
+    const now = performance.now();
     this.#lateAt = [...this.#lateAt.filter((at) => now - at < calmMs), now].slice(-lateRequests);
     if (this.isOn || this.#lateAt.length === lateRequests) this.#prolong();
     return this.isOn;
   }
 
   #prolong(): void {
-    this.#until = this.#now() + calmMs;
+    this.#until = performance.now() + calmMs;
     this.#begunInARow = 0;
   }
 
