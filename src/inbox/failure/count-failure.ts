@@ -4,8 +4,7 @@ import {
   forgetAwaited,
   forgetHeld,
   recordAttempt,
-  recordAwaited,
-  recordHeld,
+  recordUncounted,
   type AttemptCount,
 } from "../../store/queue/attempts.ts";
 import { ignoring } from "../handlers/ignoring.ts";
@@ -43,7 +42,7 @@ export async function noteUncounted(
 ): Promise<void> {
   if (!isAwaited(context, item, error) || code === "handler-deferred" || isStoreAway(error)) return;
   const attempt = { ...item, code, error: storedError(context.store, error) };
-  await recordAwaited(context.store, context.name, attempt).catch(warnIn(context));
+  await recordUncounted(context.store, context.name, attempt).catch(warnIn(context));
 }
 
 /** After a final answer, the sender does not come again, so its earlier failures must not be reported. Never rejects. */
@@ -70,9 +69,8 @@ export async function noteHeld(
     };
   }
   const withinMs = delayMs + settings.handlerTimeoutMs;
-  await recordHeld(store, name, { ...item, code, error: storedError(context.store, error), withinMs }).catch(
-    warnIn(context),
-  );
+  const attempt = { ...item, code, error: storedError(store, error), withinMs };
+  await recordUncounted(store, name, attempt).catch(warnIn(context));
 }
 
 const warnIn =

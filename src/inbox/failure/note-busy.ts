@@ -1,5 +1,5 @@
 import { showValue } from "../../util/show-value.ts";
-import { recordAwaited, recordHeld, thinBusy } from "../../store/queue/attempts.ts";
+import { recordUncounted, thinBusy } from "../../store/queue/attempts.ts";
 import { findKeyHolder, KeyHeld } from "../../store/transaction/key-locks.ts";
 import { within } from "../../util/within.ts";
 import { allLocksOf } from "../attempt/key-turn.ts";
@@ -67,9 +67,7 @@ async function record(
     const attempt = { ...item, code: "busy", error: error.message + holder };
     if (holder !== "")
       settings.log.repeated("warn", "key held", `Message ${showValue(item.id)} is waiting. ${attempt.error}`);
-    await (isAwaited
-      ? recordAwaited(store, name, attempt)
-      : recordHeld(store, name, { ...attempt, withinMs: lastsMs }));
+    await recordUncounted(store, name, { ...attempt, withinMs: isAwaited ? undefined : lastsMs });
     await thinBusy(store, name.consumer, item.digest);
   } catch (cause) {
     settings.log.failed("busy", "A busy message could not be recorded", cause);

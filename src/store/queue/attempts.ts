@@ -76,18 +76,7 @@ export async function recordAttempt(
   });
 }
 
-/** Records a failure that does not count, of a message that its sender has to deliver again. */
-export async function recordAwaited(
-  store: StoreCore,
-  { consumer, handlerVersion }: ConsumerName,
-  { digest, tenant, producer, id, code, error, source }: FailedAttempt,
-): Promise<void> {
-  const sealed = await store.sealer.sealText(safeText(error, errorLimit));
-  const values = [consumer, handlerVersion, undefined, tenant, producer, id, code, sealed, source, digest];
-  await query(store, insertAttemptSql, values);
-}
-
-const insertHeldSql = `
+const insertUncountedSql = `
 insert into inbox.attempt (queue, handler_version, outcome, tenant, producer, message_id, code, error, awaited, held_until, source)
 values ($1::text, $2::text, 'failed', $3::text, $4::text, $5::text, $6::text, $7::text, $8::text::uuid,
         statement_timestamp() + $9::float8 * interval '1 millisecond', $10::text)`;
@@ -96,19 +85,22 @@ values ($1::text, $2::text, 'failed', $3::text, $4::text, $5::text, $6::text, $7
 const forgetHeldSql = `
 delete from inbox.attempt where queue = $1::text and awaited = $2::text::uuid and held_until is not null`;
 
-/** Records that a failed message waits in its lane, and that its next attempt ends within `withinMs`. */
-export async function recordHeld(
+/**
+ * Records a failure that does not count. With `withinMs`, the message waits in its lane, and its next attempt ends within that time.
+ * Without it, the sender has to deliver the message again.
+ */
+export async function recordUncounted(
   store: StoreCore,
   { consumer, handlerVersion }: ConsumerName,
-  attempt: FailedAttempt & { readonly withinMs: number },
+  attempt: FailedAttempt & { readonly withinMs?: number | undefined },
 ): Promise<void> {
   const { digest, tenant, producer, id, code, error, source, withinMs } = attempt;
   const sealed = await store.sealer.sealText(safeText(error, errorLimit));
   const values = [consumer, handlerVersion, tenant, producer, id, code, sealed, digest, withinMs, source];
-  await query(store, insertHeldSql, values);
+  await query(store, insertUncountedSql, values);
 }
 
-/** Deletes those records of a message. */
+/** Deletes the records that say that a message waits in its lane. */
 export async function forgetHeld(store: StoreCore, consumer: string, digest: string): Promise<void> {
   await query(store, forgetHeldSql, [consumer, digest]);
 }

@@ -38,7 +38,7 @@ import { othersWork, reportBacklog, withdrawBacklog } from "../../../src/store/s
 import { reportProgress, leaveSource } from "../../../src/store/sources/progress.ts";
 import { endSource } from "../../../src/store/sources/retire-source.ts";
 import { activityHistory, addToTally, recentActivity } from "../../../src/store/tally.ts";
-import { forgetHeld, recordHeld, thinBusy } from "../../../src/store/queue/attempts.ts";
+import { forgetHeld, recordUncounted, thinBusy } from "../../../src/store/queue/attempts.ts";
 import { nextWaiting } from "../../../src/store/queue/next-waiting.ts";
 import { readApplied, reportRoutes } from "../../../src/store/queue/route-names.ts";
 import { failingRoutes } from "../../../src/store/queue/failing-routes.ts";
@@ -221,7 +221,7 @@ export const peopleOperations: Operations = {
       fingerprint: { digest, mode: "b" },
       sentAt: undefined,
     } as const;
-    await recordHeld(
+    await recordUncounted(
       store,
       { consumer: "held", handlerVersion: "" },
       { ...message, code: "handler-failed", error: "no", withinMs: 3_600_000 },
