@@ -3,6 +3,8 @@ import { test, type TestContext } from "node:test";
 import { StuckWatch } from "../../src/doctor/stuck-watch.ts";
 import { createAdmin, idempotent, ids, quarantine, retryIn } from "../../src/index.ts";
 import { createLog } from "../../src/observe/log.ts";
+import { transaction } from "../../src/store/connection.ts";
+import { unbindSource } from "../../src/store/queue/routes.ts";
 import { reportProgress } from "../../src/store/sources/progress.ts";
 import { listFailing } from "../../src/store/stuck/failing.ts";
 import { addToTally } from "../../src/store/tally.ts";
@@ -12,7 +14,6 @@ import { testStore } from "../operate/quarantine/support.ts";
 import { gate, until } from "../support/wait.ts";
 import { letTimePass } from "./time-passes.ts";
 import { TestRoute } from "../support/route.ts";
-import { changeRoutes } from "../../src/store/queue/routes.ts";
 
 const consumer = "billing";
 const decider = { by: "ann", why: "a test" };
@@ -187,7 +188,7 @@ test("an archive of a source that has ended is not stuck, but what a call has st
   const { store, logger, inbox, admin, stuckLater } = await setUp(t);
   // As release 0.12.0 leaves an archive of a file.
   await new TestRoute({ store, consumer, logger, formerNames: ["ndjson:stream"] }).accept(message("1"));
-  await changeRoutes(store, consumer, { change: "unbind", sources: ["ndjson:stream"] });
+  await transaction(store, (connection) => unbindSource(connection, consumer, "ndjson:stream"));
   assert.deepEqual([await admin.countWaiting(), await stuckLater()], [1, []]);
   await inbox.accept(message("2"));
   assert.deepEqual(

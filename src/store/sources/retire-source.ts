@@ -3,7 +3,7 @@ import { showValue } from "../../util/show-value.ts";
 import { onlyValue, query, transaction, undone, type StoreCore } from "../connection.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { sourceKey } from "./progress.ts";
-import { routeStatement } from "../queue/routes.ts";
+import { unbindSource } from "../queue/routes.ts";
 
 /** By primary keys. */
 const deleteSql = `
@@ -59,8 +59,7 @@ export const retireSource = (
     const routed = source === "" ? [] : await connection.rows(routedSql, [consumer, sourceKey(source)]);
     if (deleted.length + routed.length === 0) return undone(false);
     if (source === "") void connection.rows(forgetEntitiesSql, [consumer]);
-    else
-      void connection.rows(...routeStatement(consumer, { change: "unbind", sources: [sourceKey(source)] }));
+    else void unbindSource(connection, consumer, sourceKey(source));
     await insertDecision(connection, decider, {
       kind: "retire-source",
       queue: consumer,
