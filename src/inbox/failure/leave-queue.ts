@@ -1,4 +1,5 @@
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
+import { claimFromQueue } from "../claim/claim-from-queue.ts";
 import { isDone, type Known } from "../claim/known.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -15,21 +16,17 @@ export async function leaveQueue(context: LaneContext, known: readonly Known[]):
   let tx: LaneTransaction | undefined;
   try {
     tx = await store.begin(name, settings.transaction);
-    const gone = await tx.hold(
-      done.flatMap(({ item: { digest, pending } }) =>
-        pending === undefined ? [] : [{ digest, lease: pending.grant, position: pending.position }],
-      ),
-    );
-    const held = done.filter(({ item }) => !gone.has(item.digest));
+    const { open } = await claimFromQueue.claim(context, tx, itemsOf(done));
+    const held = done.filter(({ item }) => open.includes(item));
     const superseded = held.filter(({ as }) => as === "superseded");
     const applied = held.filter(({ as }) => as !== "superseded");
     if (superseded.length > 0) await tx.finish(itemsOf(superseded), "superseded");
     if (applied.length > 0) await tx.finish(itemsOf(applied));
     await tx.commit();
     return done.map(({ item, as }) =>
-      gone.has(item.digest)
-        ? { item, staysIn: "queue" }
-        : { item, processed: { outcome: as as "duplicate" | "superseded", settle: "ack" } },
+      open.includes(item)
+        ? { item, processed: { outcome: as as "duplicate" | "superseded", settle: "ack" } }
+        : { item, staysIn: "queue" },
     );
   } catch (error) {
     await tx?.rollback(error);
