@@ -179,11 +179,6 @@ export class DestinationWorker {
     return this.#memory.isPausedByOperator || this.#pause.waitMs(performance.now(), true) > 0;
   }
 
-  /** Whether effects wait only a moment, for the rate limit. */
-  get hasTurnSoon(): boolean {
-    return this.limiter?.hasTurnSoon === true;
-  }
-
   /** A scheduled call ends when nothing is due, so it must not put retries back. */
   start({ isScheduled } = { isScheduled: false }): void {
     this.#isScheduled = isScheduled;

@@ -21,7 +21,7 @@ export class LastLooks {
 
   /** Whether the worker has nothing in hand, and waits to be woken. */
   get isQuiet(): boolean {
-    return this.worker.idle && this.worker.health().inHand === 0 && !this.worker.hasTurnSoon;
+    return this.worker.idle && this.worker.health().inHand === 0 && !this.worker.limiter?.hasTurnSoon;
   }
 
   /** Call it while the worker is quiet although effects are due. Wakes it, and returns true once that has long been in vain. */

@@ -6,12 +6,9 @@ import { ignore } from "../../errors.ts";
 import type { BreakerMemory } from "../../queue/breaker-memory.ts";
 import type { ScheduledCall } from "../../queue/scheduled-call.ts";
 import { recordFormerName } from "../../store/former-names.ts";
-import type { LostTime } from "../../store/retention/report-use.ts";
 import { within } from "../../util/within.ts";
 import type { OutcomeTally } from "../report/outcome-tally.ts";
-import type { Kept } from "../source.ts";
 import { BackgroundCleanup } from "./background-cleanup.ts";
-import type { CleanupHealth } from "./cleanup.ts";
 import type { Pace } from "./effort.ts";
 import { FailoverWatch } from "./failover-watch.ts";
 import { IdMemory, type IdMemoryParts } from "./id-memory.ts";
@@ -41,10 +38,10 @@ export interface UpkeepParts extends IdMemoryParts {
  */
 export class Upkeep {
   readonly #parts: UpkeepParts;
-  readonly #window: RetentionWindow;
-  readonly #failover: FailoverWatch;
-  readonly #cleanup: BackgroundCleanup;
-  readonly #locks: LockWatch;
+  readonly window: RetentionWindow;
+  readonly failover: FailoverWatch;
+  readonly cleanup: BackgroundCleanup;
+  readonly locks: LockWatch;
   readonly stuck: StuckWatch;
   readonly placement: PlacementWatch;
   readonly refusals: RefusalWatch;
@@ -61,25 +58,20 @@ export class Upkeep {
   constructor(parts: UpkeepParts) {
     const { store, consumer, log, retentionMs } = parts;
     this.#parts = parts;
-    this.#window = new RetentionWindow(consumer, retentionMs, log);
-    this.#failover = new FailoverWatch(store, consumer, log);
-    this.#cleanup = new BackgroundCleanup(parts);
-    this.#locks = new LockWatch(store, log);
+    this.window = new RetentionWindow(consumer, retentionMs, log);
+    this.failover = new FailoverWatch(store, consumer, log);
+    this.cleanup = new BackgroundCleanup(parts);
+    this.locks = new LockWatch(store, log);
     this.stuck = new StuckWatch(store, [consumer], log);
     this.placement = new PlacementWatch(store, log);
     this.refusals = new RefusalWatch(parts);
     this.#idMemory = new IdMemory(parts);
   }
 
-  /** Keeps ids at least as long as brokers keep their messages. */
-  keepAsLongAs(kept: readonly Kept[]): void {
-    this.#window.keepAsLongAs(kept);
-  }
-
   /** Keeps ids as long as another schema of the consumer does, because their messages come from the same source. */
   keepLike(other: Upkeep): void {
-    this.#window.keepAtLeast(other.#window.ms);
-    if (other.#failover.fromQueue) this.readsQueue();
+    this.window.keepAtLeast(other.window.ms);
+    if (other.failover.fromQueue) this.readsQueue();
   }
 
   /** Call it after each call of a user. Now and then it takes a moment, and otherwise it returns at once. */
@@ -126,8 +118,8 @@ export class Upkeep {
   /** The consumer reads a queue. */
   readsQueue(): void {
     // Earlier reports did not say so, and a backup must know it.
-    if (!this.#failover.fromQueue) this.#recordedAt = -Infinity;
-    this.#failover.fromQueue = true;
+    if (!this.failover.fromQueue) this.#recordedAt = -Infinity;
+    this.failover.fromQueue = true;
   }
 
   /** The database was away, so another server may have taken over. The next call looks. */
@@ -137,12 +129,7 @@ export class Upkeep {
 
   /** Finds out whether another server has taken over that lacks messages of a queue. Never rejects. */
   async lookForLost(): Promise<void> {
-    if (this.#failover.fromQueue) await this.record();
-  }
-
-  /** When messages were applied that a failover may have lost, until someone has dealt with it. */
-  lost(): LostTime | undefined {
-    return this.#failover.lost;
+    if (this.failover.fromQueue) await this.record();
   }
 
   /** A claim has met a lock. If that goes on, a process without a run looks whether a table is locked. */
@@ -150,12 +137,7 @@ export class Upkeep {
     const now = performance.now();
     if (this.#runs > 0 || now - (this.#busyAt ??= now) < lockLookMs) return;
     this.#busyAt = now;
-    void this.#locks.look();
-  }
-
-  /** Describes a table that stays locked, if there is one. */
-  locked(): string | undefined {
-    return this.#locks.problem;
+    void this.locks.look();
   }
 
   /** A run begins. Until `end` is called as often, this goes on by itself. */
@@ -166,7 +148,7 @@ export class Upkeep {
     if (this.#runs > 1) return;
     this.#timers = [
       setInterval(() => void this.#tick(), this.#parts.pace.everyMs).unref(),
-      setInterval(() => void this.#locks.look(), lockLookMs).unref(),
+      setInterval(() => void this.locks.look(), lockLookMs).unref(),
       setInterval(() => void this.stuck.look(), stuckLookMs).unref(),
       setInterval(() => void this.refusals.look(), this.#parts.lookEveryMs).unref(),
       setInterval(() => void this.#idMemory.sync(), this.#parts.lookEveryMs).unref(),
@@ -178,7 +160,7 @@ export class Upkeep {
     if (--this.#runs > 0) return void (await written);
     this.#parts.tally.stop();
     for (const timer of this.#timers) clearInterval(timer);
-    await this.#cleanup.stop();
+    await this.cleanup.stop();
     await written;
     await this.#parts.alarm?.stop();
   }
@@ -198,14 +180,10 @@ export class Upkeep {
   /** Records that the consumer is in use, and how long its ids are kept. Never rejects. */
   async record(): Promise<void> {
     this.#recordedAt = performance.now();
-    this.#answers = await this.#failover.report(this.#window.ms);
-    if (this.#answers && this.#failover.onCitus) await this.placement.look();
+    this.#answers = await this.failover.report(this.window.ms);
+    if (this.#answers && this.failover.onCitus) await this.placement.look();
     if (this.#answers) await this.#recordRename();
     await this.#syncIds();
-  }
-
-  health(): CleanupHealth {
-    return this.#cleanup.health();
   }
 
   /** If it fails, the next report tries again. */
@@ -228,6 +206,6 @@ export class Upkeep {
   async #tick(): Promise<void> {
     this.#cleanedAt = performance.now();
     await this.record();
-    this.#cleanup.start();
+    this.cleanup.start();
   }
 }

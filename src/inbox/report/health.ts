@@ -70,7 +70,7 @@ export interface Trouble extends Pick<Health, "transactions" | "stuck" | "placem
 
 export function troubleIn(context: LaneContext, isStoreAway: boolean): Trouble {
   if (isStoreAway) return { status: "store-away" };
-  const locked = context.upkeep.locked();
+  const locked = context.upkeep.locks.problem;
   if (locked !== undefined) return { status: "store-away", lastError: locked };
   const error = context.recent.failing(context.breakers.isAnyOpen);
   const found = { stuck: context.upkeep.stuck.found, placement: context.upkeep.placement.problem };
@@ -128,8 +128,8 @@ export function healthOf(context: LaneContext, facts: Facts): Health {
     transactions: trouble.transactions,
     idleMs,
     inHand,
-    lost: context.upkeep.lost(),
-    cleanup: context.upkeep.health(),
+    lost: context.upkeep.failover.lost,
+    cleanup: context.upkeep.cleanup.health(),
   });
   if (facts.over) return health("ended", endedWith === undefined ? undefined : errorToLog(endedWith));
   if (context.pause.isOn && trouble.status !== "store-away") return health("ok");
