@@ -2,21 +2,17 @@ import type { Store } from "../../store/store.ts";
 import type { DeclaredRoute } from "../routing/declared-route.ts";
 import type { Share } from "../share.ts";
 import { DeadlockWatch } from "./deadlock-watch.ts";
-import { mayTakeConnection, tinyPool } from "./pool-rule.ts";
+import { mayTakeConnection, tinyPool, type ConsumerFacts, type RouteFacts } from "./pool-rule.ts";
 
 /** The routes of one consumer. */
-interface Neighbours {
-  /** How many connections none of their transactions gets. */
-  readonly forStoring: number;
+interface Neighbours extends ConsumerFacts {
   count: number;
   idleRoutes: number;
 }
 
 /** The transactions of one route. */
-interface Use {
+interface Use extends RouteFacts {
   readonly neighbours: Neighbours;
-  readonly lanes: number;
-  readonly isGuest: boolean;
   count: number;
   readonly waiting: (() => void)[];
 }

@@ -1,9 +1,8 @@
+import type { Identity } from "../../message/message.ts";
+
 /** A checked effect that a transaction requested. */
-export interface AskedEffect {
+export interface AskedEffect extends Identity {
   readonly destination: string;
-  readonly tenant: string;
-  readonly producer: string;
-  readonly id: string;
   readonly key: string | undefined;
   readonly type: string | undefined;
   readonly time: Date | undefined;

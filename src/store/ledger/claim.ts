@@ -1,4 +1,5 @@
 import type { Fingerprint, FingerprintMode } from "../../message/fingerprint.ts";
+import type { Identity } from "../../message/message.ts";
 import { byteaArray, hexArray, nullableTextArray, textArray, timeArray } from "../array.ts";
 import { transaction, type Connection, type StoreCore } from "../connection.ts";
 import { inSchema } from "../in-schema.ts";
@@ -9,12 +10,9 @@ import { allLocksColumn, keyColumn, waitingKeyColumn } from "../transaction/key-
 import { roleColumn } from "../transaction/own-role.ts";
 
 /** One message as the claim sees it. */
-export interface Claim {
+export interface Claim extends Identity {
   /** 32 lower-case hex digits: the unique key. */
   readonly digest: string;
-  readonly tenant: string;
-  readonly producer: string;
-  readonly id: string;
   readonly fingerprint: Fingerprint;
   /**
    * When it was sent, in whole milliseconds since 1970, according to its producer or its broker. Only compared with the
@@ -26,10 +24,7 @@ export interface Claim {
 }
 
 /** What the ledger holds for a digest that could not be claimed. */
-export interface Seen {
-  readonly tenant: string;
-  readonly producer: string;
-  readonly id: string;
+export interface Seen extends Identity {
   readonly fingerprint: string;
   readonly fingerprintMode: FingerprintMode;
   /** Whether it was applied. If not, its body waits, or is in quarantine. */

@@ -1,5 +1,5 @@
 import { receiveMessage, withOrigin } from "../../message/create-message.ts";
-import type { Received } from "../../message/message.ts";
+import type { Identity, Received } from "../../message/message.ts";
 import { restoredOrigin } from "../../message/origin.ts";
 import { textArray } from "../array.ts";
 import { columnOf, query, type StoreCore } from "../connection.ts";
@@ -27,12 +27,9 @@ select w.position::text as "position", replace(w.digest::text, '-', '') as diges
  order by w.position
  limit 32`;
 
-interface MessageRow extends BodyRow {
+interface MessageRow extends BodyRow, Identity {
   readonly position: string;
   readonly digest: string;
-  readonly tenant: string;
-  readonly producer: string;
-  readonly id: string;
   readonly key: string | undefined;
   readonly type: string | undefined;
   readonly time: string | undefined;
