@@ -105,9 +105,7 @@ export class InFlight implements Copies {
     const leader = this.#leaders.get(item.digest);
     if (leader !== undefined) {
       entered.state = "following";
-      const followers = this.#followers.get(item.digest);
-      if (followers === undefined) this.#followers.set(item.digest, [entered]);
-      else followers.push(entered);
+      this.#followers.getOrInsert(item.digest, []).push(entered);
       if (item.order !== undefined && leader.way === way && !isSame(item, leader.item!))
         this.#lineUp(entered);
     } else if (this.#lineOf(entered) !== undefined) this.#lineUp(entered);
@@ -121,8 +119,8 @@ export class InFlight implements Copies {
 
   #lineUp(entered: Entered): void {
     const { item, way } = entered;
-    if (!this.#lines.has(way)) this.#lines.set(way, new Map());
-    this.#lines.get(way)!.set(item.order, (this.#lineOf(entered) ?? new Set<Entered>()).add(entered));
+    const lines = this.#lines.getOrInsertComputed(way, () => new Map());
+    lines.getOrInsertComputed(item.order, () => new Set()).add(entered);
   }
 
   /** Begins the items of a line, up to the next one that must follow. The others line up again. */

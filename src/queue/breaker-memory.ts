@@ -107,8 +107,7 @@ export class BreakerMemory {
   note(name: string, outcome: "failed" | "succeeded", repeat: () => void): void {
     const row = this.#rowOf(name);
     row.lastOutcomeAt = performance.now();
-    let news = this.#news.get(name);
-    if (news === undefined) this.#news.set(name, (news = { hasFailure: false, outcomes: [] }));
+    const news = this.#news.getOrInsertComputed(name, () => ({ hasFailure: false, outcomes: [] }));
     if (news.outcomes.length < mostOutcomes) news.outcomes.push(repeat);
     else row.trustedUntil = row.lastOutcomeAt + this.#parts.trustsItselfMs;
     news.hasFailure ||= outcome === "failed";
@@ -250,11 +249,9 @@ export class BreakerMemory {
   }
 
   #rowOf(name: string): Row {
-    let row = this.#rows.get(name);
-    if (row !== undefined) return row;
-    if (this.#rows.size >= mostRows) this.#rows.clear();
-    row = { version: 0, trouble: "none", trustedUntil: -Infinity, lastOutcomeAt: -Infinity };
-    this.#rows.set(name, row);
-    return row;
+    return this.#rows.getOrInsertComputed(name, () => {
+      if (this.#rows.size >= mostRows) this.#rows.clear();
+      return { version: 0, trouble: "none", trustedUntil: -Infinity, lastOutcomeAt: -Infinity };
+    });
   }
 }

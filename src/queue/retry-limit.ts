@@ -266,12 +266,17 @@ export class RetryLimit {
 
   #groupOf({ digest, type, lastCode, deferrals }: Retry): Group {
     const name = JSON.stringify([type, lastCode, deferrals > 0, this.#causes.get(digest)]);
-    let group = this.#groups.get(name);
-    if (group !== undefined) return group;
-    if (this.#groups.size >= mostGroups) this.#groups.clear();
-    group = { code: lastCode!, room: unlimited, inHand: 0, shares: new Map(), waiting: new Set(), probes: 0 };
-    this.#groups.set(name, group);
-    return group;
+    return this.#groups.getOrInsertComputed(name, () => {
+      if (this.#groups.size >= mostGroups) this.#groups.clear();
+      return {
+        code: lastCode!,
+        room: unlimited,
+        inHand: 0,
+        shares: new Map(),
+        waiting: new Set(),
+        probes: 0,
+      };
+    });
   }
 }
 
@@ -279,12 +284,10 @@ const freeIn = ({ room, inHand }: Room): number =>
   room >= unlimited ? Infinity : Math.max(0, room - inHand);
 
 function shareOf({ shares }: Group, tenant: string): Share {
-  let share = shares.get(tenant);
-  if (share !== undefined) return share;
-  if (shares.size >= mostShares) shares.clear();
-  share = { room: unlimited, inHand: 0, putBack: new Map(), probes: 0, appliedAt: -Infinity };
-  shares.set(tenant, share);
-  return share;
+  return shares.getOrInsertComputed(tenant, () => {
+    if (shares.size >= mostShares) shares.clear();
+    return { room: unlimited, inHand: 0, putBack: new Map(), probes: 0, appliedAt: -Infinity };
+  });
 }
 
 /** Names the cause of an error for `RetryLimit.failed`, without its text, which may differ for each message. */

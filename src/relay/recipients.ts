@@ -214,7 +214,7 @@ export class Recipients {
 
   /** The pause that is saved under this name. `undefined` if there is no room for another. */
   pauseOf(rowName: string): Pause | undefined {
-    return this.#pauses.get(rowName) ?? (this.#pauses.size < mostKnown ? this.#newPause(rowName) : undefined);
+    return this.#pauses.size < mostKnown ? this.#pauseIn(rowName) : this.#pauses.get(rowName);
   }
 
   /** Whether one of them has room for effects that it has sent back. */
@@ -276,12 +276,8 @@ export class Recipients {
   }
 
   #toCallBack({ putOff }: Recipient, most: number): readonly string[] {
-    const positions: string[] = [];
-    for (const position of putOff) {
-      if (positions.length >= most) break;
-      if (!this.#isInHand(position)) positions.push(position);
-    }
-    return positions;
+    const returned = putOff.values().filter((position) => !this.#isInHand(position));
+    return returned.take(most).toArray();
   }
 
   /** `trials`: how many are promised to others. */
@@ -290,15 +286,11 @@ export class Recipients {
   }
 
   #create(name: string): Recipient {
-    const rowName = rowNameOf(name);
-    const pause = this.#pauses.get(rowName) ?? this.#newPause(rowName);
-    return new Recipient(name, pause, this.#trials, this.#share);
+    return new Recipient(name, this.#pauseIn(rowNameOf(name)), this.#trials, this.#share);
   }
 
-  #newPause(rowName: string): Pause {
-    const pause = new Pause(this.#pauseAfter, longestPauseMs);
-    this.#pauses.set(rowName, pause);
-    return pause;
+  #pauseIn(rowName: string): Pause {
+    return this.#pauses.getOrInsertComputed(rowName, () => new Pause(this.#pauseAfter, longestPauseMs));
   }
 
   #nameOf(effect: Effect): string {

@@ -122,8 +122,7 @@ class Writer {
   #renumbered(text: string): string {
     const before = this.#values.length;
     if (before === 0) return text;
-    let pieces = this.#split.get(text);
-    if (pieces === undefined) this.#split.set(text, (pieces = splitAtParameters(text)));
+    const pieces = this.#split.getOrInsertComputed(text, splitAtParameters);
     let written = "";
     for (const piece of pieces) written += typeof piece === "string" ? piece : piece + before;
     return written;

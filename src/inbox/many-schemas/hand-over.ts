@@ -15,9 +15,8 @@ const permitsOfPools = new WeakMap<object, Permits>();
  */
 export function forHandOvers(home: Store): Store {
   const { pool = home.driver, maxConnections = usualConnections } = home.driver;
-  const permits =
-    permitsOfPools.get(pool) ?? new Permits(Math.max(1, Math.floor(maxConnections / 2)), 2 * handOverMs);
-  permitsOfPools.set(pool, permits);
+  const most = Math.max(1, Math.floor(maxConnections / 2));
+  const permits = permitsOfPools.getOrInsertComputed(pool, () => new Permits(most, 2 * handOverMs));
   return beginInTurn(home, () => permits.take());
 }
 

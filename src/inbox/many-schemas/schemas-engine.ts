@@ -114,13 +114,12 @@ export function schemasEngine(
     const messages = list.map((given) => receive(given));
     const found = await Promise.all(messages.map((message) => find(message).catch(() => home.engine)));
     const answers: Answer[] = [];
-    const callWithPart = async (engine: RouteEngine): Promise<void> => {
-      const places = messages.flatMap((_, i) => (found[i] === engine ? [i] : []));
+    const callWithPart = async ([engine, places]: [RouteEngine, number[]]): Promise<void> => {
       const own = places.map((i) => messages[i]!);
       const all = await call(engine, own);
       for (const [at, i] of places.entries()) answers[i] = all[at]!;
     };
-    await Promise.all([...new Set(found)].map(callWithPart));
+    await Promise.all([...Map.groupBy(messages.keys(), (i) => found[i]!)].map(callWithPart));
     return answers;
   }
 

@@ -53,10 +53,7 @@ export class RouteCounts {
   }
 
   #counted(source: string, outcome: RouteOutcome): Counted {
-    let outcomes = this.#sources.get(source);
-    if (outcomes === undefined) this.#sources.set(source, (outcomes = new Map<RouteOutcome, Counted>()));
-    let counted = outcomes.get(outcome);
-    if (counted === undefined) outcomes.set(outcome, (counted = { messages: 0, at: 0, latest: [] }));
-    return counted;
+    const outcomes = this.#sources.getOrInsertComputed(source, () => new Map());
+    return outcomes.getOrInsertComputed(outcome, () => ({ messages: 0, at: 0, latest: [] }));
   }
 }

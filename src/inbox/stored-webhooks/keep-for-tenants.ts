@@ -73,8 +73,8 @@ export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingPart
       const name = detourName(home.consumer, schema);
       // No repeat can take its place there, so it is ready.
       for (const state of left.map(ensureRequestState)) state.unapplied = undefined;
-      if (!detours.has(name)) detours.set(name, detourOf(name, { store: storing }));
-      for (const [i, kept] of (await detours.get(name)!.accept(left)).entries()) outcomes.set(left[i]!, kept);
+      const detour = detours.getOrInsertComputed(name, () => detourOf(name, { store: storing }));
+      for (const [i, kept] of (await detour.accept(left)).entries()) outcomes.set(left[i]!, kept);
     }
     return webhooks.map((webhook) => outcomes.get(webhook)!);
   }
