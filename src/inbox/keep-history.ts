@@ -1,6 +1,6 @@
 import { secondIdHeader, secondIdOf } from "../message/id-scope.ts";
 import { credentialHeaders, looksSecret, notKept } from "../message/credential-headers.ts";
-import { requestHeader } from "../message/stored-webhook.ts";
+import { noRequest, requestHeader } from "../message/stored-webhook.ts";
 import { historyStatement, type HistoryOutcome } from "../store/history/keep.ts";
 import type { StoredMessage } from "../store/queue/stored-message.ts";
 import type { Statement } from "../store/statement.ts";
@@ -29,10 +29,10 @@ function keptIgnored(item: Item, notSecret: readonly string[] | undefined): Stor
 function kept(item: Item, notSecret: readonly string[] | undefined): StoredMessage {
   const message = storedMessage(item);
   const headers = { ...message.headers };
+  const wasRequest = (headers[requestHeader] ?? noRequest) !== noRequest;
   // A receiver has dropped the credentials of a webhook already, and has left the headers that only look secret.
   const isSecret = (name: string): boolean =>
-    !notSecret?.includes(name) &&
-    (requestHeader in headers ? credentialHeaders.includes(name) : looksSecret(name));
+    !notSecret?.includes(name) && (wasRequest ? credentialHeaders.includes(name) : looksSecret(name));
   for (const name of Object.keys(headers)) if (isSecret(name.toLowerCase())) headers[name] = notKept;
   return { ...message, digest: idDigestOf(item), isForHandler: undefined, headers };
 }

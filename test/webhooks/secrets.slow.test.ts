@@ -198,3 +198,18 @@ test("the token of a broker's message stays stored for its handler, and is hidde
   assert.ok(!JSON.stringify(await admin.show(entry!.id)).includes(token));
   assert.deepEqual(await tablesWith(pool, token), ["inbox.waiting"]);
 });
+
+for (const way of ["process", "accept"] as const)
+  test(`the history of a webhook's route keeps no token of a message from ${way}`, async (t) => {
+    const { replica, pool, booked } = await vendorShop(t, { history: "7d" });
+    const { consumer, runDue } = replica();
+    const headers = { "x-access-token": "t0ps3cret", region: "north" };
+    await consumer.route("a" as never)[way]({ producer: "vendor", id: "1", json: {}, headers });
+    await runDue();
+    await booked(1);
+    const { rows } = await pool.query<{ kept: string }>(
+      "select headers::text as kept from inbox.inbox_history",
+    );
+    assert.match(rows[0]!.kept, /north/);
+    assert.doesNotMatch(rows[0]!.kept, /t0ps3cret/);
+  });
