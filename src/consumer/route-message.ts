@@ -5,6 +5,7 @@ import type { Source } from "../inbox/source.ts";
 import { changeMessage, refuseWrongFields, withOrigin } from "../message/create-message.ts";
 import type { Format, RawDelivery } from "../message/formats/format.ts";
 import { isRejected, type Message, type Received } from "../message/message.ts";
+import { noRequest, requestHeader } from "../message/stored-webhook.ts";
 import { showValue } from "../util/show-value.ts";
 import type { OpenRoute } from "./open-route.ts";
 
@@ -93,4 +94,12 @@ export function forRoute(route: OpenRoute, given: Given): Received {
         `The route ${route.name} gives this message the ${part} ${showValue(found[part])}, but it has ${showValue(identity[part])}. Its copies would not be recognized.`,
       );
   return withOrigin(changeMessage(message, { ...identity, key, type, time }), message.origin);
+}
+
+/** `forRoute` for a message that will be stored. On a route with a webhook, its worker would otherwise take it for one, and let it be overtaken. */
+export function toStoreFor(route: OpenRoute, given: Given): Received {
+  const message = forRoute(route, given);
+  if (isRejected(message) || route.definition.webhook === undefined) return message;
+  const headers = { ...message.headers, [requestHeader]: noRequest };
+  return withOrigin(changeMessage(message, { headers }), message.origin);
 }

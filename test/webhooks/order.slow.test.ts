@@ -364,3 +364,19 @@ for (const way of ["accept", "acceptInTransaction"] as const)
     await runDue();
     assert.deepEqual(runs, [["1", undefined]]);
   });
+
+test("nor is a stored message that a handler passes on to a webhook's route", async (t) => {
+  const runs: [string, Request | undefined][] = [];
+  const handler = ({ id }: Message, { request }: RouteContext) => {
+    runs.push([id, request]);
+    return id === "1" ? quarantine("not yet") : undefined;
+  };
+  const to = (await vendorShop(t, { handler })).replica();
+  const passOn = async (one: Message) => void (await to.consumer.route("a" as never).accept(one));
+  const from = (await vendorShop(t, { handler: passOn })).replica();
+  for (const id of ["1", "2"])
+    await from.consumer.route("a" as never).accept({ producer: "vendor", id, key: "k", json: {} });
+  await from.runDue();
+  await to.runDue();
+  assert.deepEqual(runs, [["1", undefined]]);
+});

@@ -7,7 +7,7 @@ import { noteBusy } from "../failure/note-busy.ts";
 import { quarantineReceived } from "../failure/quarantine-received.ts";
 import { keyOf, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { itemToHandle } from "../new-item.ts";
+import { itemToHandle, newItem } from "../new-item.ts";
 import type { Processed } from "../../message/outcome.ts";
 import { ensureRequestState, isWebhook } from "../stored-webhooks/request-state.ts";
 import { createAcceptLanes } from "../worker/accept.ts";
@@ -82,7 +82,7 @@ export class Calls {
     if (isRejected(message)) return quarantineReceived(this.#storing, message, source);
     const { submit } = this.#acceptLanes;
     return new Promise((onSettled) => {
-      const item = itemToHandle(this.#context, message, { source, onSettled, caller: NestedCall.current });
+      const item = newItem(this.#context, message, { source, onSettled, caller: NestedCall.current });
       if (item.caller === undefined) this.#context.inFlight.enter(item, submit, this.#acceptLanes);
       else this.#enterNested(item, submit, submit);
     });
