@@ -13,15 +13,20 @@ export interface DbCall {
 const writeMethod =
   /^(?:insert|update|delete|execute|insertInto|updateTable|deleteFrom|mergeInto|create|upsert|deleteMany|\$executeRaw(?:Unsafe)?)$/;
 
-const startsWrite = /^\s*(?:insert|update|delete|merge)\s/i;
+/** A template of postgres.js may be only the end of an `on conflict` clause. */
+const conflictAction = /^\s*do\s+(?:nothing|update)\b/i;
 
 /** Whether a call has built a write. Ask when the handler has ended, because Knex's builders change in place. */
 export function buildsWrite({ method, args: [first], result }: DbCall): boolean {
   const builder = Object(result) as { toSQL(): { readonly sql?: unknown } };
   if (hasMethods(builder, "toSQL")) return changesData(String(unlessThrown(() => builder.toSQL().sql)));
-  // A template of postgres.js may be a fragment, such as `do nothing`.
   if (method === undefined)
-    return Array.isArray(first) && "raw" in first && startsWrite.test(String(first[0]));
+    return (
+      Array.isArray(first) &&
+      "raw" in first &&
+      !conflictAction.test(String(first[0])) &&
+      changesData(first.join("$1"))
+    );
   if (/^(?:create|update)Many/.test(String(method)))
     return Object.values((first as { readonly data?: object } | undefined)?.data ?? {}).some(
       (one) => one !== undefined,

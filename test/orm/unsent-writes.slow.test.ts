@@ -112,6 +112,14 @@ test("postgres.js: a write that is never sent fails its message, and an unused f
     inbox.process(message(id), (_message, { db }) => call(db as never));
   const forgotten = await run("forgotten", (db) => void db`update account set balance = ${7}`);
   assert.match(String(forgotten.error), /did not send it/);
+  const others = {
+    with: (db: TransactionSql) =>
+      void db`with paid as (update account set balance = 7 returning id) select * from paid`,
+    comment: (db: TransactionSql) => void db`/* pay */ update account set balance = 7`,
+    call: (db: TransactionSql) => void db`call book(${7})`,
+  };
+  for (const [id, call] of Object.entries(others))
+    assert.match(String((await run(id, call)).error), /did not send it/);
   assert.equal((await run("sent", (db) => db`update account set balance = ${7}`)).outcome, "applied");
   assert.equal((await run("fragment", (db) => void db`do nothing`)).outcome, "applied");
 });
