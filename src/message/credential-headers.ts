@@ -13,9 +13,8 @@ export const credentialHeaders: readonly string[] = [
 
 // PostgreSQL reads these two patterns too.
 const secretWords =
-  "token|secret|passw(or)?d|credential|jwt|(api|access|auth|functions|subscription)[-_]?key";
-const secretEnds =
-  "auth(entication|orization)?|cookie|bypass|verif-hash|(webhook|client|app|private)[-_]?key";
+  "token|secret|passw(or)?d|credential|jwt|(api|access|auth|functions|subscription)[-_]?key|(webhook|client|app|private)[-_]?key(?![-_]?id|word)";
+const secretEnds = "auth(entication|orization)?|cookie|bypass|verif-hash";
 const secretName = new RegExp(`${secretWords}|(${secretEnds})$`, "i");
 
 /** Whether the name of a header or a query parameter is that of a credential. `key` alone is not, because it also names ids and types. */

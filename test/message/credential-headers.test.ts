@@ -3,7 +3,16 @@ import { test } from "node:test";
 import { looksSecret, storedSecretsPattern } from "../../src/message/credential-headers.ts";
 
 test("a key of a webhook, a client or an app is secret, but not its id or a keyword", () => {
-  const secret = ["x-webhook-key", "x-client-key", "x-app-key", "private_key", "x-auth", "x-authorization"];
+  const secret = [
+    "x-webhook-key",
+    "x-client-key",
+    "x-app-key",
+    "x-app-key-v2",
+    "private_key",
+    "x-private-key-pem",
+    "x-auth",
+    "x-authorization",
+  ];
   const names = [
     ...secret,
     "x-webhook-key-id",
