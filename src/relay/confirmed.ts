@@ -6,6 +6,7 @@ import { isThenable } from "../util/is-thenable.ts";
 import { again, doubtful, freeingKey, isAnswer, isSent, unproven, type Answer } from "./answer.ts";
 import { readBody, statusOf } from "./client-response.ts";
 import { answerOfError } from "./failure.ts";
+import { hidesRefusedEntries, type Answered } from "./refused-entries.ts";
 
 /** A program may mean one of these as "it was done before", so the effect is not sent again. */
 const mayMeanDone: readonly number[] = [404, 409, 410];
@@ -28,9 +29,13 @@ const reportedFailure =
 
 /**
  * Looks into the result of `sent(result)`. Waits for a call that is still running, and does not take a failed response or a reported error for success.
- * `bodyUntil` comes from `bodyDeadline`. `isSorted`: the function has answered the failed entries of its batch itself.
+ * `bodyUntil` comes from `bodyDeadline`.
  */
-export async function confirmed(answer: Answer, bodyUntil: number, isSorted = false): Promise<Answer> {
+export async function confirmed(
+  answer: Answer,
+  bodyUntil: number,
+  answered: Answered = { sent: 1, unsent: 0 },
+): Promise<Answer> {
   if (!isSent(answer) || answer.result === undefined) return answer;
   let result: unknown = answer.result;
   try {
@@ -39,20 +44,16 @@ export async function confirmed(answer: Answer, bodyUntil: number, isSorted = fa
   } catch (error) {
     return answerOfError(error);
   }
-  if (isAnswer(result)) return confirmed(result, bodyUntil, isSorted);
+  if (isAnswer(result)) return confirmed(result, bodyUntil, answered);
   const isFulfilled = (one: unknown): boolean => property(one, "status") === "fulfilled";
   const parts = [result].flat().map((one) => (isFulfilled(one) ? property(one, "value") : one));
   const failed = parts.find((one) => failedStatusOf(one) !== undefined);
   if (failed === undefined) {
     const responses = parts.filter((one): one is object => statusOf(one) !== undefined);
-    const bodies = await Promise.all(
-      responses.filter((one) => hasTellingBody(statusOf(one)!)).map((one) => readBody(one, bodyUntil)),
+    const failedBodies = await Promise.all(
+      responses.map(async (one) => bodyReportsFailure(statusOf(one)!, await readBody(one, bodyUntil))),
     );
-    if (
-      parts.some(reportsFailure) ||
-      bodies.some(bodyReportsFailure) ||
-      (!isSorted && parts.some(refusesEntries))
-    )
+    if (parts.some(reportsFailure) || failedBodies.includes(true) || hidesRefusedEntries(parts, answered))
       return freeingKey(doubtful(reportedFailure));
     return result === answer.result ? answer : { ...answer, result };
   }
@@ -63,39 +64,34 @@ export async function confirmed(answer: Answer, bodyUntil: number, isSorted = fa
   return unproven(again(new Error(text), { status }));
 }
 
-/** Whether a success may still report a failure in its body. That of a 201 is what was created, which may have any field. */
-export const hasTellingBody = (status: number): boolean => status < 300 && status !== 201;
-
-/** Whether the body of a response reports a failure. It is parsed, or it is a text that may be JSON. */
-export const bodyReportsFailure = (body: unknown): boolean =>
+/** Whether the body of a 2xx reports a failure. It is parsed, or it is a text that may be JSON. */
+export const bodyReportsFailure = (status: number, body: unknown): boolean =>
+  status < 300 &&
   [typeof body === "string" && /^\s*[[{]/.test(body) ? parseEffectJson(body.trim()) : body]
     .flat()
-    .some(reportsFailure);
+    // That of a 201 is what was created, which may have a field such as `success`.
+    .some((part) => reportsFailure(part) && (status !== 201 || namesError(part)));
+
+const namesError = (value: unknown): boolean =>
+  [property(value, "error"), property(value, "errors")].some(isReported);
 
 /** Whether a client has reported a failure without throwing: its result says that it has failed, or has an error and no data. */
 function reportsFailure(value: unknown): boolean {
   if (typeof value !== "object" || value === null) return false;
-  const { data, error, errors, reason, success, status, response } = value as Record<string, unknown>;
+  const { data, error, reason, success, status, response } = value as Record<string, unknown>;
   if (isError(value) || (status === "rejected" && isError(reason))) return true;
   if (success === false || property(value, "ok") === false || failedStatusOf(response)) return true;
   if ([value, data].some(hasUserErrors)) return true;
-  if (success === true || property(value, "ok") === true || ![error, errors].some(isReported)) return false;
+  if ("jsonrpc" in value && hasAny(error)) return true;
+  if (success === true || property(value, "ok") === true || !namesError(value)) return false;
   if ("data" in value) return !Array.isArray(data) && !hasAny(data);
-  return "jsonrpc" in value || Object.keys(value).every((name) => describesError.includes(name));
+  return Object.keys(value).every((name) => describesError.includes(name));
 }
 
 /** Some APIs always send an error: an empty one, or one whose code says that all is well. */
 const isReported = (error: unknown): boolean =>
   isError(error) ||
   (Boolean(error) && hasAny(error) && !/^(?:0|ok|success)$/i.test(String(property(error, "code"))));
-
-/** The batch calls of SQS, SNS, EventBridge, Kinesis and Firehose succeed, and report the entries that they have refused. */
-const refusesEntries = (result: unknown): boolean =>
-  property(result, "$metadata") !== undefined &&
-  (hasAny(property(result, "Failed")) ||
-    ["FailedEntryCount", "FailedRecordCount", "FailedPutCount"].some(
-      (name) => Number(property(result, name)) > 0,
-    ));
 
 /** A GraphQL mutation, such as Shopify's, says in `userErrors` why it has changed nothing. */
 const hasUserErrors = (data: unknown): boolean =>

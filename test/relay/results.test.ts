@@ -92,6 +92,8 @@ const failures: Readonly<Record<string, unknown>> = {
   boom: { statusCode: 400, error: "Bad Request", message: "No." },
   fulfilled: [{ status: "fulfilled", value: failure }],
   promised: Promise.resolve(failure),
+  "json-rpc's code 0": { jsonrpc: "2.0", id: 1, error: { code: 0, message: "reverted" } },
+  "not created": { status: 201, headers: {}, data: { success: false, error: "no funds" } },
   sqs: { $metadata: {}, Successful: [], Failed: [{ Id: "1", Code: "InternalError" }] },
   eventbridge: { $metadata: {}, FailedEntryCount: 1, Entries: [{ ErrorCode: "InternalFailure" }] },
   shopify: { data: { refundCreate: { refund: null, userErrors: [failure.error] } } },
@@ -174,3 +176,19 @@ test("a batch whose function has refused the failed entries itself sends the oth
   const attempts = await until(place.attempts, (all) => all.length === 2);
   assert.ok(attempts.includes("good: sent"), attempts.join());
 });
+
+for (const [service, result] of Object.entries({
+  SQS: { $metadata: {}, Successful: [{ Id: "good" }], Failed: [{ Id: "throttled" }] },
+  EventBridge: { $metadata: {}, FailedEntryCount: 1, Entries: [{}, { ErrorCode: "Throttling" }] },
+}))
+  test(`a function's own refusal does not hide an entry that ${service} has refused`, async (t) => {
+    const place = await testOutbox(t);
+    const effects = ["good", "throttled", "large"].map((id) => effect(id, { key: "k" }));
+    await place.commit((client) => place.outbox.sendAll(client, effects));
+    const there: Destination = {
+      deliverBatch: async (all) => all.map(({ id }) => (id === "large" ? refused("no") : sent(result))),
+    };
+    await startRelay(t, place, { there }, { logger: keepLog().logger });
+    const attempts = await until(place.attempts, (all) => all.length === 3);
+    assert.deepEqual(attempts.toSorted(), ["good: ambiguous", "large: rejected", "throttled: ambiguous"]);
+  });

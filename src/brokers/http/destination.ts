@@ -3,7 +3,7 @@ import { addsHeaders, lostCredential } from "../../message/credential-headers.ts
 import { ownHidden, type Hidden } from "../../message/hidden.ts";
 import { again, isAnswer, isRefused, isSent, refused, type Answer } from "../../relay/answer.ts";
 import { bodyDeadline } from "../../relay/client-response.ts";
-import { bodyReportsFailure, hasTellingBody } from "../../relay/confirmed.ts";
+import { bodyReportsFailure } from "../../relay/confirmed.ts";
 import { defaultTimeoutMs } from "../../relay/destination-settings.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
@@ -239,8 +239,7 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
       } catch (error) {
         throw withoutEcho({ error }, ofError).error;
       }
-      const hasFailedBody =
-        preset === undefined && hasTellingBody(answer.status) && bodyReportsFailure(answer.body);
+      const hasFailedBody = preset === undefined && bodyReportsFailure(answer.status, answer.body);
       const read = preset?.read ?? (hasFailedBody ? readFailedBody : readStatus);
       const echo = {
         ...ofError,
