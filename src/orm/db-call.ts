@@ -1,5 +1,5 @@
 import { unlessThrown } from "../errors.ts";
-import { changesData } from "../util/sql-text/statement-kind.ts";
+import { changesData, isWholeWrite } from "../util/sql-text/statement-kind.ts";
 import { hasMethods } from "./orm-kind.ts";
 
 /** A call of a handler's `db`, or of one of its models. `method` is missing if `db` itself was called. */
@@ -13,20 +13,12 @@ export interface DbCall {
 const writeMethod =
   /^(?:insert|update|delete|execute|insertInto|updateTable|deleteFrom|mergeInto|create|upsert|deleteMany|\$executeRaw(?:Unsafe)?)$/;
 
-/** A template of postgres.js may be only the end of an `on conflict` clause. */
-const conflictAction = /^\s*do\s+(?:nothing|update)\b/i;
-
 /** Whether a call has built a write. Ask when the handler has ended, because Knex's builders change in place. */
 export function buildsWrite({ method, args: [first], result }: DbCall): boolean {
   const builder = Object(result) as { toSQL(): { readonly sql?: unknown } };
   if (hasMethods(builder, "toSQL")) return changesData(String(unlessThrown(() => builder.toSQL().sql)));
-  if (method === undefined)
-    return (
-      Array.isArray(first) &&
-      "raw" in first &&
-      !conflictAction.test(String(first[0])) &&
-      changesData(first.join("$1"))
-    );
+  // A template of postgres.js may be a fragment, such as `on conflict (id) do nothing`.
+  if (method === undefined) return Array.isArray(first) && "raw" in first && isWholeWrite(first.join("$1"));
   if (/^(?:create|update)Many/.test(String(method)))
     return Object.values((first as { readonly data?: object } | undefined)?.data ?? {}).some(
       (one) => one !== undefined,

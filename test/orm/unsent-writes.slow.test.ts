@@ -116,10 +116,12 @@ test("postgres.js: a write that is never sent fails its message, and an unused f
     with: (db: TransactionSql) =>
       void db`with paid as (update account set balance = 7 returning id) select * from paid`,
     comment: (db: TransactionSql) => void db`/* pay */ update account set balance = 7`,
+    block: (db: TransactionSql) => void db`do $$ begin delete from account; end $$`,
     call: (db: TransactionSql) => void db`call book(${7})`,
   };
   for (const [id, call] of Object.entries(others))
     assert.match(String((await run(id, call)).error), /did not send it/);
   assert.equal((await run("sent", (db) => db`update account set balance = ${7}`)).outcome, "applied");
   assert.equal((await run("fragment", (db) => void db`do nothing`)).outcome, "applied");
+  assert.equal((await run("clause", (db) => void db`on conflict (id) do nothing`)).outcome, "applied");
 });

@@ -12,6 +12,13 @@ export const changesData = (text: string): boolean =>
     ),
   );
 
+/** Whether a text changes data, and begins as a statement does. */
+export function isWholeWrite(text: string): boolean {
+  const [first, second] = sqlStatements(text)[0] ?? [];
+  if (first?.key === "do") return second?.kind === "string";
+  return first !== undefined && (first.key === "with" || change.test(first.key)) && changesData(text);
+}
+
 /** Whether a statement changes rows and returns none, so that its answer is only a count. */
 export function onlyCounts(text: string): boolean {
   if (/^\s*select\b/i.test(text)) return false;
