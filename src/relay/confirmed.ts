@@ -69,21 +69,20 @@ export const bodyReportsFailure = (status: number, body: unknown): boolean =>
   status < 300 &&
   [typeof body === "string" && /^\s*[[{]/.test(body) ? parseEffectJson(body.trim()) : body]
     .flat()
-    // That of a 201 is what was created, which may have a field such as `success`.
-    .some((part) => reportsFailure(part) && (status !== 201 || namesError(part)));
+    .some((part) => reportsFailure(part) && !(status === 201 && isRecord(part)));
 
-const namesError = (value: unknown): boolean =>
-  [property(value, "error"), property(value, "errors")].some(isReported);
+/** What a request has created may have any field, such as `success`. */
+const isRecord = (value: unknown): boolean => hasAny(property(value, "id")) && !property(value, "jsonrpc");
 
 /** Whether a client has reported a failure without throwing: its result says that it has failed, or has an error and no data. */
 function reportsFailure(value: unknown): boolean {
   if (typeof value !== "object" || value === null) return false;
-  const { data, error, reason, success, status, response } = value as Record<string, unknown>;
+  const { data, error, errors, reason, success, status, response } = value as Record<string, unknown>;
   if (isError(value) || (status === "rejected" && isError(reason))) return true;
   if (success === false || property(value, "ok") === false || failedStatusOf(response)) return true;
   if ([value, data].some(hasUserErrors)) return true;
   if ("jsonrpc" in value && hasAny(error)) return true;
-  if (success === true || property(value, "ok") === true || !namesError(value)) return false;
+  if (success === true || property(value, "ok") === true || ![error, errors].some(isReported)) return false;
   if ("data" in value) return !Array.isArray(data) && !hasAny(data);
   return Object.keys(value).every((name) => describesError.includes(name));
 }

@@ -93,7 +93,7 @@ const failures: Readonly<Record<string, unknown>> = {
   fulfilled: [{ status: "fulfilled", value: failure }],
   promised: Promise.resolve(failure),
   "json-rpc's code 0": { jsonrpc: "2.0", id: 1, error: { code: 0, message: "reverted" } },
-  "not created": { status: 201, headers: {}, data: { success: false, error: "no funds" } },
+  "not created": { status: 201, headers: {}, data: { success: false, message: "no funds" } },
   sqs: { $metadata: {}, Successful: [], Failed: [{ Id: "1", Code: "InternalError" }] },
   eventbridge: { $metadata: {}, FailedEntryCount: 1, Entries: [{ ErrorCode: "InternalFailure" }] },
   shopify: { data: { refundCreate: { refund: null, userErrors: [failure.error] } } },
@@ -115,7 +115,7 @@ const successes: Readonly<Record<string, unknown>> = {
   "empty error": { success: true, data: null, error: [] },
   "error code 0": { error: { code: 0, message: "success" } },
   "error code ok": { data: {}, error: { code: "ok" } },
-  created: { status: 201, headers: {}, data: { id: 1, success: false } },
+  created: { status: 201, headers: {}, data: { id: 1, success: false, error: "declined" } },
   "whole sqs batch": { $metadata: {}, Successful: [{ Id: "1" }], Failed: [] },
   "all events put": { $metadata: {}, FailedEntryCount: 0 },
   "no user errors": { data: { refundCreate: { refund: { id: "1" }, userErrors: [] } } },
@@ -192,3 +192,20 @@ for (const [service, result] of Object.entries({
     const attempts = await until(place.attempts, (all) => all.length === 3);
     assert.deepEqual(attempts.toSorted(), ["good: ambiguous", "large: rejected", "throttled: ambiguous"]);
   });
+
+test("a batch that has refused an effect with two failed entries sends the others", async (t) => {
+  const place = await testOutbox(t);
+  const effects = ["good", "bad"].map((id) => effect(id, { key: "k" }));
+  await place.commit((client) => place.outbox.sendAll(client, effects));
+  const result = {
+    $metadata: {},
+    FailedEntryCount: 2,
+    Entries: [{}, {}, { ErrorCode: "x" }, { ErrorCode: "x" }],
+  };
+  const there: Destination = {
+    deliverBatch: async (all) => all.map(({ id }) => (id === "bad" ? refused("no") : sent(result))),
+  };
+  await startRelay(t, place, { there }, { logger: keepLog().logger });
+  const attempts = await until(place.attempts, (all) => all.length === 2);
+  assert.deepEqual(attempts.toSorted(), ["bad: rejected", "good: sent"]);
+});
