@@ -32,8 +32,8 @@ export interface SuspectHandling<Suspect> {
     aside: Aside,
     unmark: (done: Suspect) => Promise<void>,
   ): Promise<readonly Suspect[]>;
-  /** Called in place of `run` if processes died too often while they ran this one alone. */
-  crashed(suspect: Suspect, error: InboxError, deaths: number): Promise<void> | void;
+  /** Called in place of `run` if processes died too often while they ran this one alone. Resolves with whether it is settled. */
+  crashed(suspect: Suspect, error: InboxError, deaths: number): Promise<boolean>;
   /** Called in place of `run` if another process may be running this one. */
   busy(suspect: Suspect): void;
 }
@@ -238,8 +238,8 @@ export class CrashGuard {
       else if (crashes < maxCrashes) free.push(suspect);
       else {
         const text = `The process died ${crashes} times while it ran this.`;
-        await crashed(suspect, new InboxError("crashed", text), crashes);
-        settled.push(suspect);
+        // After a lost lease it stays in its queue. Without the marks, it would end as many processes again.
+        if (await crashed(suspect, new InboxError("crashed", text), crashes)) settled.push(suspect);
       }
     }
     // If the process dies in here, the mark remains for the next one to find.

@@ -204,10 +204,16 @@ export class EffectTaker {
       try {
         await guard.run([taken], {
           run: async () => ((await sender.sendAlone(taken)) ? [taken] : []),
-          crashed: (_, error) => {
+          async crashed(_, error) {
+            // The lease may have ended during the wait at the gate.
+            if (!hand.maySend(taken)) {
+              hand.leave(taken);
+              return false;
+            }
             const verdict = givenUp(taken, { code: "crashed", error: error.message }, settings);
             hand.conclude(taken, verdict);
-            return settler.written();
+            await settler.written();
+            return true;
           },
           busy: () => this.#leaveForLater(taken),
         });

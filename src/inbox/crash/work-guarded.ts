@@ -142,7 +142,10 @@ function handlingOf(context: LaneContext, ofRoute: Gate, paused: Item[]): Suspec
       }
       return group.filter(({ processed }) => processed?.settle === "ack");
     },
-    crashed: (item, error, attempts) => quarantineNow(context, item, { code: "crashed", error, attempts }),
+    async crashed(item, error, attempts) {
+      await quarantineNow(context, item, { code: "crashed", error, attempts });
+      return item.processed?.settle === "ack";
+    },
     busy(item) {
       item.conflicts++;
       giveBack(context, [item], { hindrance: "running-elsewhere" });
