@@ -50,13 +50,18 @@ async function startShop(t: TestContext, onMessage: (id: string) => Promise<unkn
 
 test("a stored message and its effect need no search and no notification", async (t) => {
   const { consumer, arrived, count, isAtRest } = await startShop(t);
-  const [messages, beganAt] = [40, performance.now()];
+  const messages = 40;
+  let busyMs = 0;
   for (let n = 1; n <= messages; n++) {
+    const [beganAt, hintsBefore] = [performance.now(), count("pg_notify")];
     await consumer.route("orders").accept(message(`m${n}`, `k${n}`));
     await until(async () => arrived.length === n && (await isAtRest()));
+    busyMs += performance.now() - beganAt;
+    // A notification starts polls of its own, which would meet the next row.
+    if (count("pg_notify") > hintsBefore) await sleep(200);
   }
   // A poll that meets a row before its take starts a search. There are two polls a second.
-  const polls = Math.ceil((performance.now() - beganAt) / 450) + 1;
+  const polls = Math.ceil(busyMs / 450) + 1;
   const [takes, ofRelay, hints] = ["take_spread_more", "take_effects_spread", "pg_notify"].map(count);
   assert.ok(takes! <= 2 * messages + 4 * polls, `${takes} takes in ${polls} polls`);
   assert.ok(ofRelay! <= messages + 3 * polls, `${ofRelay} takes of the relay in ${polls} polls`);
