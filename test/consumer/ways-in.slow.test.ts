@@ -108,7 +108,7 @@ interface Way {
   /** Resolves with whether the deed would be committed, if the tables cannot tell. */
   readonly bring: (scene: Scene) => Promise<unknown>;
   /** Only a message that came by webhook has a request. */
-  readonly request: "the original" | "none" | "an empty one, as in 0.5.0";
+  readonly request: "the original" | "none";
   /** The original consumer has sent them. */
   readonly dropsEffects?: true;
 }
@@ -203,7 +203,7 @@ const ways: Record<string, Way> = {
         .then(() => runDue(scene)),
   },
   "accept and runDue, if the route has a webhook": {
-    request: "an empty one, as in 0.5.0",
+    request: "none",
     bring: (scene) =>
       payments(scene)
         .accept(given)
@@ -254,7 +254,7 @@ const ways: Record<string, Way> = {
 
 function describeRequest({ request }: Context): string {
   if (request === undefined) return "none";
-  if (request.headers.get("x-shop") === null) return "an empty one, as in 0.5.0";
+  if (request.headers.get("x-shop") === null) return "one without its headers";
   return `${request.method} ${request.url}` === "POST http://shop.example/hook?v=1"
     ? "the original"
     : "other";
