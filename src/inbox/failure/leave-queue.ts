@@ -16,15 +16,15 @@ export async function leaveQueue(context: LaneContext, known: readonly Known[]):
   let tx: LaneTransaction | undefined;
   try {
     tx = await store.begin(name, settings.transaction);
-    const { open } = await claimFromQueue.claim(context, tx, itemsOf(done));
-    const held = done.filter(({ item }) => open.includes(item));
+    const open = new Set((await claimFromQueue.claim(context, tx, itemsOf(done))).open);
+    const held = done.filter(({ item }) => open.has(item));
     const superseded = held.filter(({ as }) => as === "superseded");
     const applied = held.filter(({ as }) => as !== "superseded");
     if (superseded.length > 0) await tx.finish(itemsOf(superseded), "superseded");
     if (applied.length > 0) await tx.finish(itemsOf(applied));
     await tx.commit();
     return done.map(({ item, as }) =>
-      open.includes(item)
+      open.has(item)
         ? { item, processed: { outcome: as as "duplicate" | "superseded", settle: "ack" } }
         : { item, staysIn: "queue" },
     );
