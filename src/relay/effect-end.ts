@@ -11,6 +11,8 @@ export interface Conclusion extends Verdict {
   readonly end?: Events["effect-ended"];
   /** The effect's digest, if only an earlier attempt can have a status. */
   readonly triedAs?: string | undefined;
+  /** Called after the commit, unless a lost lease has left the effect as it was. */
+  readonly onWritten?: () => void;
 }
 
 /** Adds the event to a verdict that ends its effect. */

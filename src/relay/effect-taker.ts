@@ -205,15 +205,11 @@ export class EffectTaker {
         await guard.run([taken], {
           run: async () => ((await sender.sendAlone(taken)) ? [taken] : []),
           async crashed(_, error) {
-            // The lease may have ended during the wait at the gate.
-            if (!hand.maySend(taken)) {
-              hand.leave(taken);
-              return false;
-            }
+            let isWritten = false;
             const verdict = givenUp(taken, { code: "crashed", error: error.message }, settings);
-            hand.conclude(taken, verdict);
+            hand.conclude(taken, { ...verdict, onWritten: () => (isWritten = true) });
             await settler.written();
-            return true;
+            return isWritten;
           },
           busy: () => this.#leaveForLater(taken),
         });

@@ -104,6 +104,7 @@ export class Settler {
     });
     slots.givenBack(done);
     for (const verdict of verdicts) slots.written(verdict);
+    for (const { position, onWritten } of verdicts) if (onWritten && !gone.includes(position)) onWritten();
     publish("relay-settled", { destination, size: verdicts.length, gone: gone.length });
     await publishEnds(verdicts, gone, context.store);
   }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createAdmin, sent, subscribe } from "../../src/index.ts";
+import { createAdmin, sent } from "../../src/index.ts";
 import { message } from "../consumer/support.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { effect, openDestination, startRelay, takeEffects } from "../relay/support.ts";
@@ -41,16 +41,6 @@ test("a message keeps its crashes if the lease is lost just before its quarantin
   assert.deepEqual([codes, runs, rows[0]!.marks], [["crashed"], 0, 2]);
 });
 
-/** A relay cannot mark its suspect while someone has locked the table `turnstile`. */
-const holdMarks = `
-create table turnstile ();
-create function pass_turnstile() returns trigger language plpgsql as $$
-begin
-  perform from turnstile;
-  return null;
-end $$;
-create trigger pass_turnstile before update of suspected on worker execute function pass_turnstile()`;
-
 test("an effect keeps its crashes if the lease is lost just before its quarantine", async (t) => {
   const place = await testOutbox(t);
   const { store, pool } = place;
@@ -60,24 +50,11 @@ test("an effect keeps its crashes if the lease is lost just before its quarantin
   await pool.query(`
     insert into worker (id, queue, lease_until, suspects, suspected)
     select gen_random_uuid(), '>', now() - interval '1 minute', array[w.digest], 1 from waiting w, generate_series(1, 2)`);
-  await pool.query(holdMarks);
-  const finds = async (sql: string): Promise<boolean> => (await pool.query(sql)).rows.length > 0;
-  let [takes, calls] = [0, 0];
-  onTestEnd(
-    t,
-    subscribe("relay-taken", () => void takes++),
-  );
-  await place.commit(async (client) => {
-    await client.query("lock table turnstile");
-    await startRelay(t, place, { there: () => (calls++, sent()) }, { maxCrashes: 2 });
-    await until(() => finds("select from pg_locks where relation = 'turnstile'::regclass and not granted"));
-    await pool.query(
-      "update slot set lease_token = lease_token - 1, leased_until = now() where leased_until is not null",
-    );
-    // With the second take, the relay learns that its first lease is over.
-    await until(() => takes > 1);
-  });
-  await until(async () => !(await finds("select from waiting where state = 'ready'")));
+  await pool.query(loseLease);
+  let calls = 0;
+  await startRelay(t, place, { there: () => (calls++, sent()) }, { maxCrashes: 2 });
+  await until(async () => (await pool.query("select from waiting where state = 'ready'")).rowCount === 0);
   const codes = (await createAdmin({ store }).listQuarantine()).map(({ code }) => code);
   assert.deepEqual([codes, calls], [["crashed"], 0]);
+  await until(async () => (await pool.query("select from worker where suspects <> '{}'")).rowCount === 0);
 });
