@@ -72,7 +72,7 @@ export const bodyReportsFailure = (status: number, body: unknown): boolean =>
     .some((part) => reportsFailure(part) && !(status === 201 && isRecord(part)));
 
 /** What a request has created may have any field, such as `success`. */
-const isRecord = (value: unknown): boolean => hasAny(property(value, "id")) && !property(value, "jsonrpc");
+const isRecord = (value: unknown): boolean => Boolean(property(value, "id")) && !property(value, "jsonrpc");
 
 /** Whether a client has reported a failure without throwing: its result says that it has failed, or has an error and no data. */
 function reportsFailure(value: unknown): boolean {

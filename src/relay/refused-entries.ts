@@ -27,6 +27,5 @@ export function hidesRefusedEntries(results: readonly unknown[], { sent, unsent 
     accepted += entries.accepted;
     refused += entries.refused;
   }
-  // With more effects than entries, an entry holds several of them, and the counts tell nothing.
-  return refused > 0 && (unsent === 0 || (sent > accepted && sent <= accepted + refused));
+  return refused > 0 && (unsent === 0 || sent > accepted);
 }

@@ -94,6 +94,7 @@ const failures: Readonly<Record<string, unknown>> = {
   promised: Promise.resolve(failure),
   "json-rpc's code 0": { jsonrpc: "2.0", id: 1, error: { code: 0, message: "reverted" } },
   "not created": { status: 201, headers: {}, data: { success: false, message: "no funds" } },
+  "empty id": { status: 201, headers: {}, data: { id: "", success: false, errors: ["no funds"] } },
   sqs: { $metadata: {}, Successful: [], Failed: [{ Id: "1", Code: "InternalError" }] },
   eventbridge: { $metadata: {}, FailedEntryCount: 1, Entries: [{ ErrorCode: "InternalFailure" }] },
   shopify: { data: { refundCreate: { refund: null, userErrors: [failure.error] } } },
@@ -208,4 +209,17 @@ test("a batch that has refused an effect with two failed entries sends the other
   await startRelay(t, place, { there }, { logger: keepLog().logger });
   const attempts = await until(place.attempts, (all) => all.length === 2);
   assert.deepEqual(attempts.toSorted(), ["bad: rejected", "good: sent"]);
+});
+
+test("effects that share a failed entry are not sent, although the function has refused another one", async (t) => {
+  const place = await testOutbox(t);
+  const effects = ["a", "b", "large"].map((id) => effect(id, { key: "k" }));
+  await place.commit((client) => place.outbox.sendAll(client, effects));
+  const result = { $metadata: {}, FailedEntryCount: 1, Entries: [{ ErrorCode: "x" }] };
+  const there: Destination = {
+    deliverBatch: async (all) => all.map(({ id }) => (id === "large" ? refused("no") : sent(result))),
+  };
+  await startRelay(t, place, { there }, { logger: keepLog().logger });
+  const attempts = await until(place.attempts, (all) => all.length === 3);
+  assert.deepEqual(attempts.toSorted(), ["a: ambiguous", "b: ambiguous", "large: rejected"]);
 });
