@@ -19,6 +19,7 @@ export function buildsWrite({ method, args: [first], result }: DbCall): boolean 
   if (hasMethods(builder, "toSQL")) return changesData(String(unlessThrown(() => builder.toSQL().sql)));
   // A template of postgres.js may be a fragment, such as `on conflict (id) do nothing`.
   if (method === undefined) return Array.isArray(first) && "raw" in first && isWholeWrite(first.join("$1"));
+  if (method === "unsafe") return isWholeWrite(String(first));
   if (/^(?:create|update)Many/.test(String(method)))
     return Object.values((first as { readonly data?: object } | undefined)?.data ?? {}).some(
       (one) => one !== undefined,

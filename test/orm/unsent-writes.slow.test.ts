@@ -117,11 +117,21 @@ test("postgres.js: a write that is never sent fails its message, and an unused f
       void db`with paid as (update account set balance = 7 returning id) select * from paid`,
     comment: (db: TransactionSql) => void db`/* pay */ update account set balance = 7`,
     block: (db: TransactionSql) => void db`do $$ begin delete from account; end $$`,
+    language: (db: TransactionSql) => void db`do language plpgsql $$ begin delete from account; end $$`,
     call: (db: TransactionSql) => void db`call book(${7})`,
+    second: (db: TransactionSql) => void db`lock table account; delete from account`.simple(),
+    unsafe: (db: TransactionSql) => void db.unsafe("update account set balance = 7"),
   };
   for (const [id, call] of Object.entries(others))
     assert.match(String((await run(id, call)).error), /did not send it/);
-  assert.equal((await run("sent", (db) => db`update account set balance = ${7}`)).outcome, "applied");
-  assert.equal((await run("fragment", (db) => void db`do nothing`)).outcome, "applied");
-  assert.equal((await run("clause", (db) => void db`on conflict (id) do nothing`)).outcome, "applied");
+  const correct = {
+    sent: (db: TransactionSql) => db`update account set balance = ${7}`,
+    fragment: (db: TransactionSql) => void db`do nothing`,
+    clause: (db: TransactionSql) => void db`on conflict (id) do nothing`,
+    "unsafe, sent": (db: TransactionSql) => db.unsafe("update account set balance = 7"),
+    "unsafe, nested": (db: TransactionSql) => db`${db.unsafe("update account")} set balance = ${7}`,
+    "unsafe fragment": (db: TransactionSql) => void db.unsafe("order by id"),
+  };
+  for (const [id, call] of Object.entries(correct))
+    assert.equal((await run(id, call)).outcome, "applied", id);
 });

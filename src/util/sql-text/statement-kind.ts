@@ -12,12 +12,13 @@ export const changesData = (text: string): boolean =>
     ),
   );
 
-/** Whether a text changes data, and begins as a statement does. */
-export function isWholeWrite(text: string): boolean {
-  const [first, second] = sqlStatements(text)[0] ?? [];
-  if (first?.key === "do") return second?.kind === "string";
-  return first !== undefined && (first.key === "with" || change.test(first.key)) && changesData(text);
-}
+/** Whether a text has a statement that changes data, and is no fragment such as `do nothing`. */
+export const isWholeWrite = (text: string): boolean =>
+  sqlStatements(text).some(([first, second]) =>
+    first?.key === "do"
+      ? second?.kind === "string" || second?.key === "language"
+      : first !== undefined && (first.key === "with" || change.test(first.key)) && changesData(text),
+  );
 
 /** Whether a statement changes rows and returns none, so that its answer is only a count. */
 export function onlyCounts(text: string): boolean {
