@@ -93,8 +93,16 @@ export function forRoute(route: OpenRoute, given: Given): Received {
       throw invalidOption(
         `The route ${route.name} gives this message the ${part} ${showValue(found[part])}, but it has ${showValue(identity[part])}. Its copies would not be recognized.`,
       );
+  // `route.fetch` answers at any path, so each path may be right.
+  if (found.producer === undefined && !producer.startsWith("/") && hasPathsAsProducers(route, message))
+    throw invalidOption(
+      `The route ${route.name} takes a webhook's path as its producer, but this message has ${showValue(producer)}. Its copies would not be recognized.`,
+    );
   return withOrigin(changeMessage(message, { ...identity, key, type, time }), message.origin);
 }
+
+const hasPathsAsProducers = (route: OpenRoute, message: Message): boolean =>
+  route.path !== undefined && partsFound(route, message, route.path).producer === route.path;
 
 /** `forRoute` for a message that will be stored. On a route with a webhook, its worker would otherwise take it for one, and let it be overtaken. */
 export function toStoreFor(route: OpenRoute, given: Given): Received {

@@ -47,3 +47,30 @@ test("a former name gives no path to a route with its own path, and takes none f
   assert.equal((await fetch(post("/webhooks/payments", "e1"))).status, 204);
   assert.deepEqual(await bookings(), ["cards: e1"]);
 });
+
+test("code must give a path as the producer if the route takes the paths of its webhooks as producers", async (t) => {
+  const { options, closing, bookings } = await shop(t);
+  const byPath = {
+    format: formats.json({ idPath: "/id", producer: (path) => path }),
+    handler: books("hook"),
+  };
+  const byLastPart = formats.json({ idPath: "/id", producer: (path) => path.split("/").at(-1) });
+  const routes = {
+    hook: { ...byPath, webhook },
+    bank: { webhook, format: byLastPart, handler: books("bank") },
+    queue: { ...byPath, source: () => assert.fail(), keyless: "parallel" as const },
+  };
+  const consumer = closing(defineConsumer({ ...options, routes }));
+  const event = (id: string, producer: string) => ({ producer, id, json: { id } });
+  for (const call of ["process", "accept"] as const)
+    await assert.rejects(consumer.route("hook")[call](event("e1", "bank")), {
+      code: "invalid-option",
+      message: /takes a webhook's path as its producer, but this message has "bank"/,
+    });
+  await consumer.route("hook").process(event("e1", "/other/path"));
+  assert.equal((await consumer.route("hook").fetch(post("/other/path", "e1"))).status, 204);
+  await consumer.route("bank").process(event("e2", "bank"));
+  assert.equal((await consumer.route("bank").fetch(post("/webhooks/bank", "e2"))).status, 204);
+  await consumer.route("queue").process(event("e3", "orders"));
+  assert.deepEqual(await bookings(), ["hook: e1", "bank: e2", "hook: e3"]);
+});
