@@ -144,6 +144,7 @@ function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] 
     ...(otherSchemas ? ["Not searched: the consumer's other schemas. Name them all with --schema."] : []),
     ...(unsearched.withoutKey ? [withoutKeyText] : []),
     "A message that was applied without a history has no payload or key left to search. Its response, errors and effects are found by --text, --tenant or its id.",
+    "A sent effect keeps its own key only in a history. Without one, its answer is found by its message, by --text or by --tenant.",
     "Ids, producers and tenants stay.",
   ];
 }
