@@ -1,9 +1,10 @@
 // A recipe of docs/operations/adopting.md, which has the steps for its rollout.
-import type { HandlerTx, Message, Route } from "transactional-inbox";
+import { ignored, type HandlerTx, type Message, type Route } from "transactional-inbox";
 
 /**
  * For a sender that renames itself from `payments` to `checkout`. Stores each id under the old producer too, in the handler's transaction.
  * `route` returns another route of the same consumer, without a format: `(): Route => accounting.route("renamed")`.
+ * A rebuild or a projection also gets ignored messages, so its handler must skip a repeat by its id.
  */
 export const withOldProducer =
   <M extends Message, C extends { tx: HandlerTx }>(
@@ -14,5 +15,6 @@ export const withOldProducer =
     if (message.producer !== "checkout") return handler(message, context);
     const former = { producer: "payments", id: message.id, tenant: message.tenant, payload: message.bytes };
     const { outcome } = await route().processInTransaction(context.tx, former, () => undefined);
-    if (outcome === "applied") return handler(message, context);
+    // If a repeat counted as applied, a correction from the history would get the event under both names.
+    return outcome === "applied" ? handler(message, context) : ignored("known under the old producer");
   };

@@ -242,10 +242,10 @@ test("it works although the route's handler lacks its providers of NestJS", asyn
 });
 
 test("a producer is renamed through a second route, and no warning says that a route skipped a message", async (t) => {
-  const { options, closing, logged, bookings } = await shop(t);
+  const { options, closing, logged, bookings, admin } = await shop(t);
   const former = (): Route => consumer.route("former");
   const routes = {
-    orders: { handler: withOldProducer(former, books("orders")) },
+    orders: { history: "7d", handler: withOldProducer(former, books("orders")) },
     former: { handler: books("former") },
   };
   const consumer = closing(defineConsumer({ ...options, routes }));
@@ -257,6 +257,15 @@ test("a producer is renamed through a second route, and no warning says that a r
       assert.equal((await consumer.route("orders").process({ ...message(id), producer })).settle, "ack");
   await consumer.close();
   assert.deepEqual(await bookings(), ["orders: old name first", "orders: new name first"]);
+  const { rows } = await admin.listHistory({ consumer: "shop" });
+  assert.deepEqual(
+    rows.map(({ messageId, producer, outcome }) => [messageId, producer, outcome]).toSorted(),
+    [
+      ["new name first", "checkout", "applied"],
+      ["old name first", "checkout", "ignored"],
+      ["old name first", "payments", "applied"],
+    ],
+  );
   assert.deepEqual(
     logged.filter((line) => /^(warn|error)/.test(line)),
     [],

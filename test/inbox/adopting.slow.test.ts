@@ -1,6 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { doctor, quarantine, retryIn, sql, type MessageHandler, type MessageInput } from "../../src/index.ts";
+import {
+  doctor,
+  ignored,
+  quarantine,
+  retryIn,
+  sql,
+  type MessageHandler,
+  type MessageInput,
+} from "../../src/index.ts";
 import { listSource } from "./waiting/support.ts";
 import { compileErrors } from "../support/compile-examples.ts";
 import { until } from "../support/wait.ts";
@@ -19,7 +27,7 @@ const withUpsert = loadRecipe(
   recipeText("withOldTable").replace(/^const claim = .*/m, "const claim = upsert;"),
 ) as Wrapper;
 const withOldConsumer = loadRecipe("withOldConsumer", { retryIn }) as Bridge<TestRoute>;
-const withOldProducer = loadRecipe("withOldProducer") as Bridge<() => TestRoute>;
+const withOldProducer = loadRecipe("withOldProducer", { ignored }) as Bridge<() => TestRoute>;
 const insert = /^const claim = "(.*)"/m.exec(recipeText("withOldTable"))![1]!;
 
 const messages = Array.from({ length: 90 }, (_, i) => message(`m${i}`, { key: `k${i % 7}` }));
