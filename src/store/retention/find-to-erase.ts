@@ -291,10 +291,12 @@ const ofRoutes = `from inbox.declared_route d where d.consumer ${among("$2", "te
 
 /**
  * By scans. An effect with an id of its own does not name its message, so only its time tells: the histories were whole
- * then, or have all messages of its transaction. If a consumer has never had a route (`$4`), only an effect's own key counts.
+ * then, or have all messages of its transaction. Only that last question reads the ledger. If a consumer has never had a route (`$4`),
+ * only an effect's own key counts.
  */
 const withoutKeySql = `
-select coalesce(f.requested_at, e.at) from (select e.consumer as queue, null as producer, null as id, e.digest, e.answered_at as at, false as has_key from inbox.response e
+with untraced as materialized (
+select distinct coalesce(f.requested_at, e.at) as at from (select e.consumer as queue, null as producer, null as id, e.digest, e.answered_at as at, false as has_key from inbox.response e
              union all select e.queue, e.producer, e.message_id, coalesce(e.digest, e.awaited), e.at, false from inbox.attempt e where ${hasAnswer}
              union all select e.queue, e.producer, e.message_id, e.digest, e.stored_at, true from inbox.waiting e where starts_with(e.queue, '>') and ${hasBody}
              union all select b.queue, e.producer, e.id, null, b.requested_at, true
@@ -311,8 +313,11 @@ select coalesce(f.requested_at, e.at) from (select e.consumer as queue, null as 
    and not ($4::boolean and not exists (select ${ofRoutes}) and not exists (select from inbox.ledger m where m.consumer ${among("$1", "text")})
             and (e.has_key or exists (select from inbox.inbox_history h where h.digest = e.digest offset 0)
                  or exists (select from inbox.waiting w where w.position = f.position and w.digest = e.digest offset 0)))
+)
+select at from untraced
 except select m.processed_at from inbox.ledger m left join inbox.inbox_history h on h.digest = m.digest and h.outcome = 'applied'
-        where m.consumer ${among("$1", "text")} and exists (select ${ofRoutes} and d.history_ms is not null)
+        where exists (select from untraced) and m.processed_at in (select at from untraced)
+          and m.consumer ${among("$1", "text")} and exists (select ${ofRoutes} and d.history_ms is not null)
         group by 1 having bool_and(h.digest is not null) limit 1`;
 
 /** Whether a search for a key has passed over a response, an error or an effect, because no history has its message. `own`: the consumer's names. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import pg from "pg";
 import { createAdmin, defineConsumer, postgres, quarantine, sent } from "../../../src/index.ts";
 import { storedWithKey } from "../../../src/store/explain/stored-with-key.ts";
@@ -23,6 +23,25 @@ const mostRows = (plan: PlanNode): number =>
       : 0,
     ...(plan.Plans ?? []).map(mostRows),
   );
+
+/** Calls `onScan` for each statement that reads many rows of one table. */
+function scanWatchingPool(t: TestContext, url: string, onScan: (statement: string) => void): pg.Pool {
+  const settings = Object.entries({ ...reportingPlans, plan_cache_mode: "auto" });
+  const pool = new pg.Pool({
+    connectionString: url,
+    options: settings.map(([name, value]) => `-c ${name}=${value}`).join(" "),
+  });
+  onTestEnd(t, () => pool.end());
+  pool.on("connect", (client) =>
+    client.on("notice", (notice) => {
+      const run = runIn(notice, "inbox");
+      // A BRIN index leads to 128 pages, which hold 13,000 effects.
+      if (run !== undefined && mostRows(run.plan) >= 15_000)
+        onScan(`${run.where}: ${run.text.slice(0, 100)}`);
+    }),
+  );
+  return pool;
+}
 
 test("a start, an erasure of an applied id and the lists of a key read no large table", async (t) => {
   const { url, options, closing } = await shop(t);
@@ -67,20 +86,7 @@ test("a start, an erasure of an applied id and the lists of a key read no large 
   await plain.query("vacuum analyze");
 
   let scans: string[] = [];
-  const settings = Object.entries({ ...reportingPlans, plan_cache_mode: "auto" });
-  const pool = new pg.Pool({
-    connectionString: url,
-    options: settings.map(([name, value]) => `-c ${name}=${value}`).join(" "),
-  });
-  onTestEnd(t, () => pool.end());
-  pool.on("connect", (client) =>
-    client.on("notice", (notice) => {
-      const run = runIn(notice, "inbox");
-      // A BRIN index leads to 128 pages, which hold 13,000 effects.
-      if (run !== undefined && mostRows(run.plan) >= 15_000)
-        scans.push(`${run.where}: ${run.text.slice(0, 100)}`);
-    }),
-  );
+  const pool = scanWatchingPool(t, url, (scan) => scans.push(scan));
   const store = postgres(pool);
   const admin = createAdmin({ store });
   assert.deepEqual(await storedSources(store, "filler"), ["old", "orders"]);
@@ -107,4 +113,32 @@ test("a start, an erasure of an applied id and the lists of a key read no large 
   scans = [];
   assert.equal((await storedWithKey(store, { key: "unsent", limit: 9 })).length, 1);
   assert.deepEqual(scans, []);
+});
+
+test("an erasure by key does not read the ledger if every effect names its message", async (t) => {
+  const { url, options, closing, pool } = await shop(t);
+  const consumer = closing(
+    defineConsumer({
+      ...options,
+      routes: {
+        orders: {
+          history: "7d",
+          handler: (_, { outbox }) => void outbox.send({ destination: "mail", json: {} }),
+        },
+      },
+      destinations: { mail: () => sent("queued") },
+    }),
+  );
+  for (const id of ["ann", "bob"])
+    await consumer.route("orders").process({ ...named(id), key: id, json: {} });
+  await consumer.runDue({ timeLimitMs: 120_000 });
+  await pool.query(`
+    insert into inbox.message
+    select (jsonb_populate_record(m, jsonb_build_object('digest', gen_random_uuid(), 'message_id', n, 'processed_at', now() - n * interval '1 s'))).*
+      from inbox.message m, generate_series(100, 20000) n where m.message_id = 'bob';
+    analyze`);
+  const scans: string[] = [];
+  const admin = createAdmin({ store: postgres(scanWatchingPool(t, url, (scan) => scans.push(scan))) });
+  const { matched, isComplete } = await admin.eraseMatching("shop", { key: "ann" }, ann, { atMost: 1 });
+  assert.deepEqual([matched, isComplete, scans], [1, true, []]);
 });
