@@ -57,6 +57,9 @@ export function checkQuarantined(
       nature === "deadly" ||
       [falseCrash, crashesOfOthers].some((excuse) => excuse(journal, message).length > 0),
     late: forgotten(journal, message).length > 0,
+    // Without ids, a duplicate runs the handler again, which then asks for an effect that the application has taken back.
+    "effect-conflict":
+      setup.protect === "idempotent" && journal.changes.some(({ effect }) => effect.of === id),
   };
   journal.expect(
     "only what cannot be processed goes to quarantine",

@@ -260,6 +260,19 @@ test("the checker refuses an entry in quarantine that has no reason", () => {
   assert.deepEqual(promisesIn(journal), []);
 });
 
+test("an effect may be in conflict only if its message runs again, after the effect was taken back", () => {
+  function isAccepted(protect: "ids" | "idempotent", cancelled: string): boolean {
+    const { journal, setup, m1 } = madeUp();
+    journal.changes.push({ effect: effectOf(cancelled), kind: "cancel", answer: "cancelled" });
+    checkQuarantined({ journal, setup: { ...setup, protect } }, m1, { code: "effect-conflict", error: "" });
+    return journal.violations.length === 0;
+  }
+  assert.deepEqual(
+    [isAccepted("idempotent", "m1"), isAccepted("idempotent", "m2"), isAccepted("ids", "m1")],
+    [true, false, false],
+  );
+});
+
 test("an original may be a conflict only if a late entry has its id", () => {
   function brokenWithLate(messageId: string): string[] {
     const { journal, setup, m1 } = madeUp();
