@@ -4,6 +4,7 @@ import {
   byType,
   defineConsumer,
   formats,
+  ignored,
   quarantine,
   sql,
   versions,
@@ -391,4 +392,23 @@ test("an ignored copy that meets its twin's transaction is not reported as waiti
   }
   assert.equal((await route.process(viewed)).outcome, "duplicate");
   assert.deepEqual(await listFailing(store), []);
+});
+
+test("a busy copy is not reported if its handler has just ignored its twin, but a later resend is", async (t) => {
+  const { options, closing, pool, store } = await shop(t);
+  const routes = { payments: { handler: () => ignored("no such team") } };
+  const route = closing(defineConsumer({ ...options, routes })).route("payments");
+  await route.process(event("a"));
+  const twin = await pool.connect();
+  try {
+    await twin.query("begin");
+    await route.processInTransaction(twin, event("a"), () => undefined);
+    assert.equal((await route.process(event("a")).catch(resultOf)).outcome, "busy");
+  } finally {
+    await twin.query("rollback");
+    twin.release();
+  }
+  assert.deepEqual(await listFailing(store), []);
+  await pool.query("update inbox.message set processed_at = processed_at - interval '1 hour'");
+  assert.equal((await listFailing(store)).length, 1);
 });

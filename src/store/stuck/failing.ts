@@ -45,6 +45,7 @@ select w.queue, 'attempt' as waits_for, w.source, w.tenant, w.producer, w.messag
 /**
  * By attempt_awaited, and the primary keys of the ledger. No sender says that it has given up, so a message counts for a day after
  * its last attempt. One that holds its lane counts until its next attempt is overdue, because its process may have died.
+ * A busy copy may be recorded after its twin was ignored, and the sender then has its answer.
  * The messages are sorted before they are looked up, so that the lookups end at the limit.
  */
 const awaited = (without: string, code: string): string => `
@@ -60,7 +61,8 @@ select l.queue, case when l.held_until is null then 'sender' else 'attempt' end,
  where coalesce(l.held_until > statement_timestamp(), true) and (${code} is null or l.code = ${code})
    and not exists (select from inbox.ledger m
                     where m.digest = l.awaited and (l.held_until is null or m.processed_at is not null) offset 0)
-   and not exists (select from inbox.ledger m where m.digest = ${ignoredDigestSql("l.awaited")} and m.processed_at > l.at offset 0)
+   and not exists (select from inbox.ledger m where m.digest = ${ignoredDigestSql("l.awaited")}
+                      and m.processed_at > l.at - case l.code when 'busy' then interval '1 minute' else interval '0' end offset 0)
    and not exists (select from inbox.quarantine q
                     where q.digest = l.awaited and (l.held_until is null or q.status in ('open', 'discarded')) offset 0)
  order by l.first_at limit ${mostStuck + 1}`;
