@@ -12,7 +12,7 @@ export const changesData = (text: string): boolean =>
     ),
   );
 
-/** Whether a text has a statement that changes data, and is no fragment such as `do nothing`. */
+/** Whether a text has a statement that changes data. A fragment such as `do nothing` does not count. */
 export const isWholeWrite = (text: string): boolean =>
   sqlStatements(text).some(([first, second]) =>
     first?.key === "do"
