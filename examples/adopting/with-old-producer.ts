@@ -4,7 +4,8 @@ import { ignored, type HandlerTx, type Message, type Route } from "transactional
 /**
  * For a sender that renames itself from `payments` to `checkout`. Stores each id under the old producer too, in the handler's transaction.
  * `route` returns another route of the same consumer, without a format: `(): Route => accounting.route("renamed")`.
- * A rebuild or a projection also gets ignored messages, so its handler must skip a repeat by its id.
+ * State that return type, because the compiler cannot infer a type that refers to itself.
+ * A replay can get an event under both names, so its handler must skip a repeat by its tenant and id.
  */
 export const withOldProducer =
   <M extends Message, C extends { tx: HandlerTx }>(
