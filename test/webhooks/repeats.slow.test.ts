@@ -12,7 +12,7 @@ import {
 } from "../../src/index.ts";
 import { tuning } from "../../src/util/tuning.ts";
 import { gate, until } from "../support/wait.ts";
-import { by, fail, vendorShop } from "./kept-support.ts";
+import { by, fail, senders, vendorShop } from "./kept-support.ts";
 
 const refuse = () => new Response(null, { status: 403 });
 
@@ -358,3 +358,25 @@ test("without ids, each of two webhooks that share an id can be repaired, and ke
   await replica().runDue();
   assert.deepEqual([await bookings(), await admin.countQuarantine()], [["a1", "a1"], 0]);
 });
+
+for (const [sender, expected] of [
+  ["repeats", [500, 500, 500, 500, 202, 202]],
+  ["sends once", [202, 202]],
+] as const)
+  test(`without ids, a sender that ${sender} gets a final answer although an earlier delivery is in quarantine`, async (t) => {
+    const route = { protect: idempotent(), webhook: senders[sender]({ secret: "s" }) };
+    const { replica, pause, state, admin, waiting } = await vendorShop(t, route);
+    const one = replica();
+    for (const trouble of [() => Promise.reject(new PermanentError("never")), fail]) {
+      await pause();
+      assert.equal(await replica().status(1), 202);
+      await admin.resume("shop", by);
+      state.trouble = trouble;
+      await replica().runDue();
+    }
+    assert.equal(await admin.countQuarantine(), 1);
+    assert.ok((await waiting()).some(({ state }) => state === "scheduled"));
+    const statuses = [];
+    while (statuses.length < expected.length) statuses.push(await one.status(1));
+    assert.deepEqual(statuses, expected);
+  });

@@ -54,6 +54,8 @@ export async function takeOwnPlace(
   const own = places
     .filter(({ source = "" }) => settings.route.names.includes(source))
     .filter(({ fingerprint }) => fingerprint === item.fingerprint.digest)
+    // A repeat has run in place of its copy, so its failure counts there, and not for an earlier delivery in quarantine.
+    .toSorted((one, other) => Number(other.isCopy) - Number(one.isCopy))
     // A worker that has the copy may have read an older state already.
     .find((place) => as === "failed" || (place.isCopy && (isCopy || place.isResting === true)));
   const [first, second] = digests.map((digest) => places.find((place) => place.digest === digest));
