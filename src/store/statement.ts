@@ -14,8 +14,8 @@ export interface Statement {
   readonly values?: readonly unknown[] | undefined;
   /** Keeps the statement prepared on its connection, as in the query objects of `pg`. Ignored behind a pooler. */
   readonly name?: string | undefined;
-  /** The number of rows the statement must change; another number fails the message (`unexpected-row-count`). */
-  readonly expectRows?: number | undefined;
+  /** The number of rows the statement must change; another number fails the message (`unexpected-row-count`). `any` accepts every number. */
+  readonly expectRows?: number | "any" | undefined;
   /** `array`: rows are arrays of values, so columns with the same name are all there. As in the query objects of `pg`. */
   readonly rowMode?: "array" | undefined;
   /** Reads the values by their types, as in the query objects of `pg`. Only with the driver `pg`. */
@@ -50,18 +50,6 @@ export interface QueryResult<Row = Record<string, unknown>> {
   readonly fields?: readonly { readonly name: string; readonly dataTypeID: number }[] | undefined;
 }
 
-/** The error of a statement that changed another number of rows than it expects, or `undefined`. */
-export function unexpectedRows(
-  { text, expectRows }: Statement,
-  { rowCount }: Pick<QueryResult, "rowCount">,
-): InboxError | undefined {
-  if (expectRows === undefined || rowCount === expectRows) return undefined;
-  return new InboxError(
-    "unexpected-row-count",
-    `A statement changed ${rowCount === 0 ? "no row" : `${rowCount} rows`}, but must change ${expectRows}: ${shortText(text)}`,
-  );
-}
-
 /** The beginning of a statement on one line, without the texts written into it: they may be a payload's. */
 export function shortText(text: string): string {
   let shown = "";
@@ -82,6 +70,13 @@ export interface Tx {
     values?: readonly unknown[],
   ): Promise<Pick<QueryResult<Row>, "rows" | "rowCount">>;
 }
+
+/** Registered, because the command and a handler's module may load two copies of this package. */
+const placeKey: unique symbol = Symbol.for("transactional-inbox.place") as never;
+
+/** Where `sql` or `statement` has made a statement. */
+export const placeOfStatement = (built: Statement): Place =>
+  (built as { readonly [placeKey]?: Place })[placeKey] ?? unknownPlace;
 
 const workOf: unique symbol = Symbol("work");
 
@@ -143,15 +138,22 @@ export class BuiltStatement implements Statement {
   readonly [mark] = true;
   declare readonly text: string;
   declare readonly values: readonly unknown[];
-  declare readonly expectRows: number | undefined;
+  declare readonly expectRows: number | "any" | undefined;
+  readonly #place: Place;
 
-  constructor(text: string | JoinedWork, values: readonly unknown[], expectRows?: number, origin?: Origin) {
+  constructor(
+    text: string | JoinedWork,
+    values: readonly unknown[],
+    expectRows?: number | "any",
+    origin?: Origin,
+  ) {
+    this.#place = (text instanceof JoinedWork ? text : origin)?.place ?? unknownPlace;
     if (text instanceof JoinedWork) {
       readFrom(text, this);
       this.expectRows = undefined;
       return;
     }
-    if (origin === undefined) this.text = text;
+    if (origin?.watch === undefined) this.text = text;
     else if (origin.watch.listed !== undefined) {
       this.text = text;
       origin.watch.listed.push(this);
@@ -170,13 +172,22 @@ export class BuiltStatement implements Statement {
     this.expectRows = expectRows;
   }
 
-  /** The same statement, which fails the message unless it changes exactly this many rows. */
-  expecting(rows: number): BuiltStatement {
+  /**
+   * The same statement, which fails the message unless it changes exactly this many rows. With `"any"`, an `update` or `delete` may
+   * change any number of rows, including none.
+   */
+  expecting(rows: number | "any"): BuiltStatement {
     const watch = openWatch();
     if (watch?.listed?.at(-1) === this) watch.listed.pop();
-    const place = watch?.listed === undefined ? (this as Partial<Watched>)[workOf]?.place : unknownPlace;
-    const origin = watch && { watch, place: place ?? placeOfText(this.text, this.expecting) };
-    return new BuiltStatement(this.text, this.values, rows, origin);
+    return new BuiltStatement(this.text, this.values, rows, { watch, place: this.#place });
+  }
+
+  static {
+    Object.defineProperty(this.prototype, placeKey, {
+      get(this: BuiltStatement) {
+        return #place in this ? this.#place : undefined;
+      },
+    });
   }
 }
 
@@ -185,7 +196,7 @@ for (const name of ["toJSON", Symbol.for("nodejs.util.inspect.custom")])
 
 /** Which handler builds a statement, and where. */
 interface Origin {
-  readonly watch: WorkWatch;
+  readonly watch: WorkWatch | undefined;
   readonly place: Place;
 }
 
@@ -195,7 +206,7 @@ const textPlaces = new Map<string, Place>();
 const mostTexts = 1_000;
 const longestText = 10_000;
 
-/** Where a handler first built a statement with this text. */
+/** Where a statement with this text was first built. */
 function placeOfText(text: string, called: (...args: never[]) => unknown): Place {
   let place = textPlaces.get(text);
   if (place === undefined && textPlaces.size < mostTexts && String(text).length <= longestText)
@@ -213,8 +224,10 @@ function placeOfTemplate(parts: TemplateStringsArray): Place {
 export const statement = (text: string, values: readonly unknown[] = []): BuiltStatement => {
   refuseStatementsIn(values);
   refuseUndefined(values, statement);
-  const watch = openWatch();
-  return new BuiltStatement(text, values, undefined, watch && { watch, place: placeOfText(text, statement) });
+  return new BuiltStatement(text, values, undefined, {
+    watch: openWatch(),
+    place: placeOfText(text, statement),
+  });
 };
 
 const texts = new WeakMap<TemplateStringsArray, string>();
@@ -222,9 +235,14 @@ const texts = new WeakMap<TemplateStringsArray, string>();
 /**
  * A statement from a template: each `${value}` becomes a parameter, never text. Another `sql` or `statement` becomes a part of it.
  * A value must not be `undefined`, also inside an array: write `?? null` where you mean `NULL`.
- * It runs only if the handler returns it or passes it to `tx.query`. Call `.expecting` only on the whole statement.
+ * It runs only if the handler returns it or passes it to `tx.query`. An `update` or `delete` that changes no row fails the message, unless
+ * it ends with `.expecting("any")`. Call `.expecting` only on the whole statement.
  *
  * @remarks
+ * An `update` or `delete` may also change no row if the handler reads `rowCount` or `rows` of its result, or if the route has
+ * `protect: idempotent()`. PostgreSQL reports only the count of a text's last command. So an `update` inside a `with` is checked only if
+ * that command selects all of its rows and nothing else.
+ *
  * To join a list of fragments, write ``list.reduce((all, one) => sql`${all}, ${one}`)``.
  *
  * A statement is never sent as data. The message fails with `invalid-handler` if a statement is inside an array or an object, or among the
@@ -251,8 +269,7 @@ export function sql<Values extends readonly unknown[]>(
   const watch = openWatch();
   if (given.some(isBuiltStatement)) return withFragments(parts, given, watch);
   refuseStatementsIn(given);
-  const origin = watch && { watch, place: placeOfTemplate(parts) };
-  return new BuiltStatement(textOf(parts), given, undefined, origin);
+  return new BuiltStatement(textOf(parts), given, undefined, { watch, place: placeOfTemplate(parts) });
 }
 
 function textOf(parts: TemplateStringsArray): string {
@@ -272,7 +289,7 @@ function withFragments(
   const isWatched = watch !== undefined && watch.listed === undefined;
   // The text is written later, and a caller may change an array of its own before that.
   const template = { parts: Object.isFrozen(parts) ? parts : [...parts], gaps };
-  const work = new JoinedWork(template, isWatched ? placeOfTemplate(parts) : unknownPlace);
+  const work = new JoinedWork(template, placeOfTemplate(parts));
   const joined = new BuiltStatement(work, []);
   if (isWatched) watch.add(work);
   else watch?.listed?.push(joined);

@@ -3,7 +3,8 @@ import { test } from "node:test";
 import * as fc from "fast-check";
 import { sqlStatements } from "../../src/util/sql-text/lexer.ts";
 import { changesData, loneCall, onlyCounts } from "../../src/util/sql-text/statement-kind.ts";
-import { statement, unexpectedRows } from "../../src/store/statement.ts";
+import { unexpectedRows } from "../../src/store/row-count.ts";
+import { statement } from "../../src/store/statement.ts";
 import { testInbox } from "../inbox/support.ts";
 
 const inside = fc
@@ -53,5 +54,5 @@ test("tells what kind a statement is, whatever its strings, names and comments s
 
 test("an error shows a statement without its strings, however they are quoted", () => {
   const wrong = statement("update a set b = $$secret$$, c = E'it\\'s secret', d = 'secret'").expecting(1);
-  assert.match(unexpectedRows(wrong, { rowCount: 0 })!.message, /set b = '...', c = '...', d = '...'$/);
+  assert.match(unexpectedRows(wrong, 1, { rowCount: 0 })!.message, /set b = '...', c = '...', d = '...'$/);
 });

@@ -225,7 +225,7 @@ interface Committing {
 
 /**
  * Sends COMMIT right behind the statements, without waiting for their answers: if one of them failed, the
- * server rolls back and says so. It waits only if a statement expects a number of rows, or if the driver may
+ * server rolls back and says so. It waits only if the row count of a statement matters, or if the driver may
  * have refused one. Throws a `Blame` if nothing was committed, or if that is unknown.
  */
 async function sendCommit(
@@ -235,8 +235,7 @@ async function sendCommit(
 ): Promise<void> {
   finished?.catch(ignore);
   const returned = statements.some(({ ofHandler }) => ofHandler);
-  const waits =
-    (returned && !tx.sendsAll()) || statements.some(({ statement }) => statement.expectRows !== undefined);
+  const waits = (returned && !tx.sendsAll()) || statements.some(({ expected }) => expected !== undefined);
   if (waits) await succeeded(statements);
   if (end.timeout !== undefined) throw end.timeout;
   try {

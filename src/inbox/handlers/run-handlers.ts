@@ -1,7 +1,8 @@
 import { hasCode } from "../../errors.ts";
 import type { InHand } from "../../store/built-work.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
-import { unexpectedRows, type BuiltStatement, type QueryResult } from "../../store/statement.ts";
+import { unexpectedRows, type ExpectedRows } from "../../store/row-count.ts";
+import type { BuiltStatement, QueryResult } from "../../store/statement.ts";
 import { collectEffects, type CollectedEffects } from "./handler-outbox.ts";
 import { quarantine, type BatchHandler, type MessageHandler } from "../handler.ts";
 import { idDigestOf, keyOf, type Batch, type Item } from "../item.ts";
@@ -46,6 +47,8 @@ export interface Ran {
 export interface SentStatement {
   readonly statement: BuiltStatement;
   readonly answer: Promise<QueryResult>;
+  /** How many rows it must change, if that matters. */
+  readonly expected?: ExpectedRows | undefined;
   /** Whether a handler returned it. Such a statement may take long. */
   readonly ofHandler: boolean;
   /** Tells which message is at fault if the statement fails, as far as that is known. */
@@ -261,9 +264,9 @@ async function runBatch(
 
 /** Finds the first statement that failed, or that changed another number of rows than expected. */
 export async function firstFailed(statements: readonly SentStatement[]): Promise<Blame | undefined> {
-  for (const { statement, answer, atFault } of statements) {
+  for (const { statement, answer, expected, atFault } of statements) {
     try {
-      const failure = unexpectedRows(statement, await answer);
+      const failure = unexpectedRows(statement, expected, await answer);
       if (failure !== undefined) return new Blame(failure, itemOf(atFault));
     } catch (error) {
       return new Blame(error, itemOf(atFault));

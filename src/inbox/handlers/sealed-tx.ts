@@ -8,7 +8,8 @@ import type { Log } from "../../observe/log.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { isFromServer } from "../../store/transaction/orm-connection.ts";
 import { refuseStatementsIn } from "../../store/fragments.ts";
-import { unexpectedRows, type QueryResult, type Statement } from "../../store/statement.ts";
+import { expectedRows, unexpectedRows, type ExpectedRows } from "../../store/row-count.ts";
+import type { QueryResult, Statement } from "../../store/statement.ts";
 import type { HandlerTx } from "../handler.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
 import { HandlerWrites, type Write } from "./handler-writes.ts";
@@ -29,6 +30,8 @@ export interface SealedTxParts {
   readonly use: "free" | "refused" | "watched";
   /** Called when the handler's ORM asks its pool for another connection. */
   readonly onBorrow: () => void;
+  /** See `expectedRows`. */
+  readonly allowsNoRow: boolean;
 }
 
 /** A handler's `tx`, which notes how it is used. */
@@ -46,6 +49,8 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   #fault: InboxError | undefined;
   /** Statements that failed, and that the server may never have seen. */
   #unsent: { readonly answer: WatchedAnswer<unknown>; readonly error: unknown }[] | undefined;
+  /** The errors of updates and deletes that have changed no row, until the handler reads their results. */
+  #unread: Set<InboxError> | undefined;
   #used = false;
   #touched = false;
   /** The calls of its `db` that no statement has followed. */
@@ -69,7 +74,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     text: string | Statement,
     values?: readonly unknown[],
   ): Promise<QueryResult<Row>> {
-    const { transaction, turns, turn } = this.#parts;
+    const { transaction, turns, turn, allowsNoRow } = this.#parts;
     const statement = typeof text !== "string" && values === undefined ? text : queryObject(text, values);
     let use: SavepointUse | undefined;
     try {
@@ -89,8 +94,9 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       const answered = this.#controls(use);
       answer.then(() => answered(), answered);
     }
+    const expected = typeof text === "string" ? undefined : expectedRows(text, allowsNoRow);
     // This comes first, so that a handler cannot settle between the answer and the count.
-    const result = statement.expectRows === undefined ? answer : this.#counted(statement, answer);
+    const result = expected === undefined ? answer : this.#counted(text as Statement, expected, answer);
     const watched = transaction.sendsAll() ? undefined : WatchedAnswer.of(result);
     // This also marks the driver's promise as handled, in case the handler does not await it.
     answer.then(
@@ -247,12 +253,20 @@ export class SealedTx implements HandlerTx, HandlerWatch {
 
   /**
    * Rejects if the statement changed an unexpected number of rows. Remembers it in case the handler does not
-   * await the statement.
+   * await the statement. Without a stated number, a count of 0 fails the message only if the handler never reads the result.
    */
-  #counted<Row>(statement: Statement, answer: Promise<QueryResult<Row>>): Promise<QueryResult<Row>> {
+  #counted<Row>(
+    statement: Statement,
+    expected: ExpectedRows,
+    answer: Promise<QueryResult<Row>>,
+  ): Promise<QueryResult<Row>> {
     const counted = answer.then((result) => {
-      const error = unexpectedRows(statement, result);
+      const error = unexpectedRows(statement, expected, result);
       if (error === undefined) return result;
+      if (expected === "some") {
+        const unread = (this.#unread ??= new Set()).add(error);
+        return tellingOfReads(result, () => unread.delete(error));
+      }
       this.#fault ??= error;
       throw error;
     });
@@ -321,6 +335,11 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return this.#lastCalls?.some(buildsWrite) === true;
   }
 
+  /** The error of an update or delete that has changed no row, if the handler has not read its result. */
+  get unreadCount(): InboxError | undefined {
+    return this.#unread?.values().next().value;
+  }
+
   /** Whether the handler ran a statement. */
   get used(): boolean {
     return this.#used;
@@ -366,6 +385,15 @@ export class SealedTx implements HandlerTx, HandlerWatch {
 const isEndOfNested = (task: Task | undefined): boolean =>
   task?.isOpen === true && task.savepoint !== undefined && !task.isInCallback;
 
+/** The same result, which calls `onRead` when someone reads its count or its rows. */
+const tellingOfReads = <Row>(result: QueryResult<Row>, onRead: () => void): QueryResult<Row> =>
+  new Proxy(result, {
+    get(target, name): unknown {
+      if (name === "rowCount" || name === "rows") onRead();
+      return Reflect.get(target, name);
+    },
+  });
+
 /** ORMs give the values of a query object beside it. */
 const queryObject = (text: string | Statement, values: readonly unknown[] | undefined): Statement =>
   typeof text === "string"
@@ -374,7 +402,6 @@ const queryObject = (text: string | Statement, values: readonly unknown[] | unde
         text: text.text,
         values,
         name: text.name,
-        expectRows: text.expectRows,
         rowMode: text.rowMode,
         types: text.types,
       };
