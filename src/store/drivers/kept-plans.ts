@@ -16,6 +16,7 @@ export const smallTables: readonly string[] = [
   "retention",
   "retention_guard",
   "route",
+  "route_identity",
   "schema_pattern",
   "slot",
   "source",

@@ -30,6 +30,7 @@ export const tablesByVersion = (): Readonly<Record<number, readonly string[]>> =
   50: ["stretch"],
   57: ["producer_slots", "unsorted_queue"],
   64: ["confirmation"],
+  75: ["route_identity"],
 });
 
 /** Returns the tables of a schema at this version. */

@@ -412,8 +412,7 @@ create table inbox.declared_route (
   -- As in waiting: the name of the route, or one of its former names.
   source              text collate "C" not null,
   route               text collate "C" not null,
-  -- The ends of the digests of some messages that the route has applied, the newest first. By these, another route notices that it
-  -- misses messages.
+  -- Only its length counts: see history_lacked_to. Releases up to 0.13.0 also write the ends of some digests here.
   applied             text collate "C" not null default '',
   -- How long its history is kept. It stays if the option is removed, so that the rows still expire.
   history_ms          bigint,
@@ -438,6 +437,19 @@ create table inbox.declared_route (
   encrypts            boolean,
   constraint declared_route_pkey primary key (consumer, source)
 ) with (fillfactor = 50);
+
+-- What decides a duplicate on each route. A process compares its routes with this before it takes a message.
+create table inbox.route_identity (
+  consumer    text collate "C" not null,
+  -- A name of the route, as in waiting, or the path of its webhook.
+  name        text collate "C" not null,
+  -- As JSON: the protection, and where the id, the producer and the tenant come from.
+  identity    text collate "C" not null,
+  -- The identity that this one has replaced, to which a rollback may return. Null: there was none, or it had no ids.
+  former      text collate "C",
+  changed_at  timestamptz not null,
+  constraint route_identity_pkey primary key (consumer, name)
+);
 
 -- What processes have learned from failures of a handler or a destination, for the next process. Only a failure creates a row.
 -- Deleting a row loses no message and no effect.

@@ -127,6 +127,7 @@ export const ownText: Readonly<Record<string, string>> = {
   response: "consumer payload_key_id",
   retention: "consumer",
   route: "consumer source",
+  route_identity: "consumer name identity former",
   route_tally: "consumer source outcome",
   schema_pattern: "consumer pattern",
   slot: "queue wanted_for",
