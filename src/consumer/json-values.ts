@@ -3,7 +3,7 @@
 import type { Handler } from "../inbox/handler.ts";
 import { shownAs } from "../message/create-message.ts";
 import { decodeJsonValue, isJsonNull } from "../message/formats/json-value.ts";
-import { hasPartitionKey } from "../message/keyless.ts";
+import { hasStandInKey } from "../message/keyless.ts";
 import type { Message } from "../message/message.ts";
 import type { Log } from "../observe/log.ts";
 
@@ -26,9 +26,9 @@ export function messageView(route: string, decodeJsonValues: boolean | undefined
   };
 }
 
-/** A partition's key only keeps the order. The message itself has no key. */
+/** A stand-in key only keeps the order. The message itself has no key. */
 const plain = (message: Message): Message =>
-  hasPartitionKey(message) ? shownAs(message, { key: undefined }) : message;
+  hasStandInKey(message) ? shownAs(message, { key: undefined }) : message;
 
 /** Returns a handler that gets its messages through a view. */
 export const throughView = (handler: Handler, view: MessageView): Handler =>
@@ -51,7 +51,7 @@ function decoded(message: Message): Message {
   return shownAs(message, {
     producer: decodeJsonValue(producer),
     id: decodeJsonValue(id),
-    key: hasPartitionKey(message) ? undefined : key && decodeJsonValue(key),
+    key: hasStandInKey(message) ? undefined : key && decodeJsonValue(key),
     type: type && decodeJsonValue(type),
     headers: Object.fromEntries(
       Object.entries(headers)

@@ -104,12 +104,14 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
    */
   readonly format?: FormatChoice | "idempotency-key" | undefined;
   /**
-   * `"parallel"`: messages from the source that have no key may run at the same time, in any order. Messages with a key still run one at
-   * a time. Default: they run one at a time for each Kafka partition, and a source without keys is refused at the start.
+   * `"parallel"`: messages without a key may run at the same time, in any order. Messages with a key still run one at a time.
+   * Default: they run one at a time for each tenant, across replicas, if they come from a source, were stored, or lack the key that the
+   * format names. Other requests and calls run as they arrive.
    *
    * @remarks
-   * A Pub/Sub subscription with message ordering counts as one partition. While a record without a key is retried, the later ones of its
-   * partition wait. They continue if it goes to quarantine, or if its handler returns `retryIn`.
+   * A message without a key that fails does not hold up the others. Kafka differs: records without a key run one at a time for each
+   * partition, and while one is retried, the later ones wait. They continue if it goes to quarantine, or if its handler returns `retryIn`.
+   * A Pub/Sub subscription with message ordering counts as one partition.
    */
   readonly keyless?: "parallel" | undefined;
   /** The tenant of all its messages. If it differs between messages, give the format `tenantFrom` instead. Default: none. */

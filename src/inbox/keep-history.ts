@@ -1,5 +1,6 @@
 import { secondIdHeader, secondIdOf } from "../message/id-scope.ts";
 import { credentialHeaders, looksSecret, notKept } from "../message/credential-headers.ts";
+import { hasRouteKey } from "../message/keyless.ts";
 import { noRequest, requestHeader } from "../message/stored-webhook.ts";
 import { historyStatement, type HistoryOutcome } from "../store/history/keep.ts";
 import type { StoredMessage } from "../store/queue/stored-message.ts";
@@ -34,5 +35,6 @@ function kept(item: Item, notSecret: readonly string[] | undefined): StoredMessa
   const isSecret = (name: string): boolean =>
     !notSecret?.includes(name) && (wasRequest ? credentialHeaders.includes(name) : looksSecret(name));
   for (const name of Object.keys(headers)) if (isSecret(name.toLowerCase())) headers[name] = notKept;
-  return { ...message, digest: idDigestOf(item), isForHandler: undefined, headers };
+  const key = hasRouteKey(message) ? undefined : message.key;
+  return { ...message, key, digest: idDigestOf(item), isForHandler: undefined, headers };
 }

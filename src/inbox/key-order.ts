@@ -1,5 +1,5 @@
 import { notesOf } from "../message/create-message.ts";
-import { hasPartitionKey } from "../message/keyless.ts";
+import { hasRouteKey, hasStandInKey } from "../message/keyless.ts";
 import { isFromOutbox } from "../store/queue/earlier-messages.ts";
 import type { Batch, Item } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
@@ -8,7 +8,8 @@ import { isPassedAfterFailure, isPassedInQuarantine } from "./stored-webhooks/we
 
 /** Leaves a message in the waiting queue, together with the later messages of its key that were taken with it. */
 export function leave(context: LaneContext, item: Item): void {
-  leaveFollowers(context, item);
+  // A row that stays locked would otherwise hold up every message without a key.
+  if (item.conflicts === 0 || !hasRouteKey(item.message)) leaveFollowers(context, item);
   if (item.pending !== undefined) item.pending.grant.hindered = true;
 }
 
@@ -41,12 +42,14 @@ export const parksKey = ({ keeper, settings }: LaneContext, item: Item): boolean
   settings.order === "park-key" &&
   !isPassedInQuarantine(item) &&
   !isFromOutbox(item) &&
-  !hasPartitionKey(item.message) &&
+  !hasStandInKey(item.message) &&
   item.message.key !== undefined;
 
 /** What happens to later messages with the item's key if this one fails. */
 export const orderAfter = (settings: InboxSettings, item: Item): Order =>
-  isPassedAfterFailure(settings, item) || isFromOutbox(item) ? "skip" : settings.order;
+  isPassedAfterFailure(settings, item) || isFromOutbox(item) || hasRouteKey(item.message)
+    ? "skip"
+    : settings.order;
 
 /** Whether a worker retries a failed message in its lane, in place of putting it off in the waiting queue. */
 export const waitsInLane = (settings: InboxSettings, item: Item): boolean =>

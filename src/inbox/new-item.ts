@@ -1,9 +1,9 @@
 import { notesOf, withKey } from "../message/create-message.ts";
-import { keyOfPartition } from "../message/keyless.ts";
 import type { Message } from "../message/message.ts";
 import { createItem, type Item, type ItemOrigin } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
 import { readEntity } from "./claim/read-version.ts";
+import { withStandInKey } from "./stand-in-key.ts";
 
 /** Makes an item of a message that has just arrived, and is for the route's handler. If it is stored, its row says whether it was a webhook. */
 export function itemToHandle(context: LaneContext, message: Message, origin: Arrival): Item {
@@ -15,27 +15,12 @@ export function itemToHandle(context: LaneContext, message: Message, origin: Arr
 type Arrival = Omit<ItemOrigin, "source" | "pending"> & { readonly source?: string | undefined };
 
 /** Makes an item of a message whose way in may be unknown. */
-export function newItem(
-  { identify, settings: { protect, log, route } }: LaneContext,
-  message: Message,
-  origin: ItemOrigin,
-): Item {
+export function newItem({ identify, settings }: LaneContext, message: Message, origin: ItemOrigin): Item {
+  const { protect, log } = settings;
   const warning = notesOf(message)?.warning;
   if (warning !== undefined) log.warnOnce(warning);
   const claim = identify(message, origin.delivery?.brokerTime);
-  const partition = message.key === undefined ? origin.delivery?.partition : undefined;
-  // Offsets and versions keep their own order.
-  if (
-    partition !== undefined &&
-    !route.keyless &&
-    protect.kind !== "offsets" &&
-    protect.kind !== "versions"
-  ) {
-    log.warnOnce(
-      `Messages of the route ${route.name} have no key, so they run one at a time for each partition. If they may run at the same time, add this to the route: keyless: "parallel".`,
-    );
-    message = withKey(message, keyOfPartition(partition));
-  }
+  message = withStandInKey(settings, message, origin.delivery ?? (origin.isToStore ? "stored" : "call"));
   if (protect.kind === "ids" || protect.kind === "offsets") return createItem(message, claim, origin);
   // `late` protects from ids that were deleted. Here, nothing depends on them.
   return createItem(keyed(protect, message), { ...claim, sentAt: undefined }, origin);

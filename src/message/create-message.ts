@@ -74,7 +74,7 @@ export function withData<Data>(message: Message, data: Data): Message<Data> {
 }
 
 /** Returns the same message with a key, for a message that came without one. */
-export function withKey(message: Message, key: string): Message {
+export function withKey(message: Message, key: string | undefined): Message {
   const { tenant, producer, id, type, time, headers, bytes } = message;
   return message instanceof CheckedMessage
     ? message.withEnvelope({ tenant, producer, id, key, type, time, headers })

@@ -1,9 +1,22 @@
-// A broker's message without a key gets its partition as the key. So it keeps that order in every process, and while it is stored.
+// A message without a key gets a stand-in key: that of its broker's partition, or else that of its route. So such messages run one at a
+// time in every process, and keep their order while they are stored. Handlers never see a stand-in.
+import { crc32 } from "node:zlib";
 import type { Message } from "./message.ts";
 
 const prefix = "(partition ";
 
+/** Release 0.13.0 knows only the shorter prefix. It takes this key for a partition's, so it hides it and keeps its order too. */
+export const routeKeyPrefix = `${prefix}of `;
+
 export const keyOfPartition = (partition: string): string => `${prefix}${partition})`;
 
-/** Whether a message came without a key, and has that of its partition. */
-export const hasPartitionKey = ({ key }: Pick<Message, "key">): boolean => key?.startsWith(prefix) === true;
+/** `storesAs` outlasts a rename of the route. A key decides its slot, so the number lets replicas divide the tenants among them. */
+export const keyOfRoute = (storesAs: string, tenant: string): string =>
+  `${routeKeyPrefix}${storesAs} ${crc32(tenant) % 1_024})`;
+
+/** Whether a message came without a key, and has that of its partition or its route. */
+export const hasStandInKey = ({ key }: Pick<Message, "key">): boolean => key?.startsWith(prefix) === true;
+
+/** Whether a message has the key of its route. Such messages may be unrelated, so none waits for one that has failed. */
+export const hasRouteKey = ({ key }: Pick<Message, "key">): boolean =>
+  key?.startsWith(routeKeyPrefix) === true;

@@ -5,12 +5,10 @@ import {
   formats,
   quarantine,
   retryIn,
-  versions,
   type Message,
   type MessageHandler,
   type RouteDefinition,
 } from "../../src/index.ts";
-import { nats } from "../../src/nats.ts";
 import { pubsub } from "../../src/pubsub.ts";
 import { rabbitmq, type RabbitmqOptions } from "../../src/rabbitmq.ts";
 import { sqs } from "../../src/sqs.ts";
@@ -18,7 +16,6 @@ import { books, quietly } from "../consumer/support.ts";
 import { releases } from "../history/using.ts";
 import { until } from "../support/wait.ts";
 import { clients, identity, quickKafka, testTopic } from "./kafka/support.ts";
-import { testStream } from "./nats/support.ts";
 import { byAttribute, payment, testTopic as pubsubTopic } from "./pubsub/support.ts";
 import { clientOf, testQueue } from "./rabbitmq/support.ts";
 import { reaching, testQueue as sqsQueue } from "./sqs/support.ts";
@@ -37,41 +34,6 @@ async function subscription(t: TestContext, ordered: boolean) {
   return at && { ...at, source };
 }
 
-const withoutKeys: Record<string, (t: TestContext) => Promise<MakeSource | undefined>> = {
-  async RabbitMQ(t) {
-    const at = await testQueue(t);
-    return at && ((route) => rabbitmq({ ...route, client: clientOf(at.url), queue: at.queue }));
-  },
-  async NATS(t) {
-    const at = await testStream(t);
-    return (
-      at && ((route) => nats({ ...route, jetstream: at.jetstream, stream: at.stream, consumer: at.consumer }))
-    );
-  },
-  async SQS(t) {
-    const at = await sqsQueue(t);
-    return at && ((route) => sqs({ ...route, ...reaching(at) }));
-  },
-  "Pub/Sub": async (t) => (await subscription(t, false))?.source,
-};
-
-for (const [name, make] of Object.entries(withoutKeys))
-  test(`a source of ${name} starts only with a key, or the statement that it has none`, async (t) => {
-    const source = await make(t);
-    if (source === undefined) return;
-    const { open } = await releases(t);
-    const route = { source, format, handler };
-    const refusal = { code: "invalid-option", message: /routes\.orders: .*keyPath.*keyless: "parallel"/ };
-    await assert.rejects(open({ orders: route }).start(quietly), refusal);
-    await assert.rejects(open({ orders: { format, handler } }).route("orders").run(source), refusal);
-    for (const stated of [
-      { keyless: "parallel" },
-      { format: formats.json({ ...byId, keyPath: "/account" }) },
-      { protect: versions({ entity: ({ id }) => id, version: () => 1 }) },
-    ] as const)
-      await (await open({ orders: { ...route, ...stated } }).start(quietly)).stop();
-  });
-
 test("the groups of a FIFO queue are keys", async (t) => {
   const at = await sqsQueue(t, { fifo: true });
   if (at === undefined) return;
@@ -86,6 +48,16 @@ const counts: MessageHandler = async (_, { tx }) => {
   const { rows } = await tx.query<{ n: number }>("select count(*)::int as n, pg_sleep(0.01) from booking");
   await tx.query("insert into booking (entry) values ($1)", [rows[0]!.n]);
 };
+
+test("messages of a RabbitMQ queue without a key run one at a time, in two replicas", async (t) => {
+  const at = await testQueue(t);
+  if (at === undefined) return;
+  const { open, booked } = await releases(t);
+  const source: MakeSource = (route) => rabbitmq({ ...route, client: clientOf(at.url), queue: at.queue });
+  await Promise.all([1, 2].map(() => open({ orders: { source, format, handler: counts } }).start(quietly)));
+  for (const id of ids) await at.publish(JSON.stringify({ id }));
+  assert.equal(new Set(await booked(ids.length)).size, ids.length);
+});
 
 test("messages without an ordering key run one at a time on an ordered subscription", async (t) => {
   const at = await subscription(t, true);

@@ -67,17 +67,6 @@ export function pubsub(options: PubsubOptions): PubsubSource {
     name: `pubsub:${channel}`,
     format,
     tenant,
-    async lacksKeys() {
-      const asking = await connectSubscriber(client, options.subscription);
-      try {
-        return !(await readSubscription(asking)).enableMessageOrdering;
-      } catch (error) {
-        // `start` reports any other error.
-        return hasStatus(error, "PERMISSION_DENIED");
-      } finally {
-        await disconnect(asking);
-      }
-    },
     async start(intake) {
       subscriber = await connectSubscriber(client, options.subscription);
       try {

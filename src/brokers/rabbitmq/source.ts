@@ -95,7 +95,6 @@ export function rabbitmq(options: RabbitmqOptions): RabbitmqSource {
     name: `rabbitmq:${queue}`,
     format: settings.format,
     tenant: options.tenant,
-    lacksKeys: () => options.key === undefined,
     async check(given) {
       warn = given;
       checked ??= await safeFacts().catch((error: unknown) => {

@@ -43,7 +43,6 @@ export function sqs(options: SqsSourceOptions): SqsSource {
     name,
     format,
     tenant: options.tenant,
-    lacksKeys: () => !settings.fifo,
     async start(intake) {
       api = await connectSqs(settings.client, settings.queueUrl);
       const attributes = await findAttributes(api, name, intake.warn);

@@ -1,3 +1,4 @@
+import { ignore } from "../../errors.ts";
 import { isRejected, type Received } from "../../message/message.ts";
 import { ignoringName } from "../../store/ledger/ignored.ts";
 import { hasFormerIdentity, takeFormerIdentities } from "../claim/former-identities.ts";
@@ -12,7 +13,7 @@ import type { LaneContext } from "../lane-context.ts";
 import { announce, compareRoutes } from "../report/announce.ts";
 import { reportIfIgnored } from "../report/report-ignored.ts";
 import { join, knownResult, orBusy, quarantinedResult, type JoinedResult } from "./joined-result.ts";
-import { itemFor } from "./process-in-transaction.ts";
+import { itemToHandle } from "../new-item.ts";
 
 /**
  * Stores a message inside the caller's transaction. One that cannot be read or is in conflict goes to
@@ -25,7 +26,7 @@ export async function acceptInTransaction(
 ): Promise<JoinedResult<never>> {
   const joined = await join(context, tx, "acceptInTransaction");
   if (isRejected(received)) return quarantinedResult(await quarantineReceived(context, received));
-  const item = itemFor(context, received);
+  const item = itemToHandle(context, received, { onSettled: ignore, isToStore: true });
   if (hasFormerIdentity(item)) await takeFormerIdentities(context, [item], joined);
   if (ignoringUnstored(context, item)) return acceptIgnored(context, tx, item);
   const { known, doubtful } = judge([item], await orBusy(joined.accept([storedMessage(item)])));

@@ -82,7 +82,8 @@ export class Calls {
     if (isRejected(message)) return quarantineReceived(this.#storing, message, source);
     const { submit } = this.#acceptLanes;
     return new Promise((onSettled) => {
-      const item = newItem(this.#context, message, { source, onSettled, caller: NestedCall.current });
+      const origin = { source, onSettled, caller: NestedCall.current, isToStore: true };
+      const item = newItem(this.#context, message, origin);
       if (item.caller === undefined) this.#context.inFlight.enter(item, submit, this.#acceptLanes);
       else this.#enterNested(item, submit, submit);
     });

@@ -1,7 +1,7 @@
 import { checkContent, checkIdentity, storableKey } from "../../message/check-message.ts";
 import { isSecretHeader } from "../../message/credential-headers.ts";
 import { readJson } from "../../message/json-document.ts";
-import { hasPartitionKey } from "../../message/keyless.ts";
+import { hasStandInKey } from "../../message/keyless.ts";
 import { needsDecisionHeader } from "../../message/needs-decision.ts";
 import { propertyText } from "../../message/property.ts";
 import { traceHeaders } from "../../message/trace-headers.ts";
@@ -20,7 +20,7 @@ export function withLetter(context: LaneContext, entry: QuarantineInsert): Quara
     return checkIdentity({ producer: "any", id: "any", [part]: text }) === undefined ? text : undefined;
   });
   const type = checkContent({ payload, type: entry.type }) === undefined ? entry.type : undefined;
-  const key = hasPartitionKey(entry) ? undefined : storableKey(entry.key);
+  const key = hasStandInKey(entry) ? undefined : storableKey(entry.key);
   const headers = carriedHeaders(context, entry);
   const letter: QuarantineInsert["letter"] = (number, code) => {
     if (!codes!.includes(code)) return undefined;

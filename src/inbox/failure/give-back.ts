@@ -1,5 +1,6 @@
 // The endings of messages that do not run, and use no attempt.
 import { hasCode, InboxError } from "../../errors.ts";
+import { hasRouteKey } from "../../message/keyless.ts";
 import { isDone, type Known } from "../claim/known.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -29,7 +30,8 @@ function givenBack(context: LaneContext, item: Item, why: Hindered): Ending {
   const noted =
     processed.outcome === "busy" ? noteBusy(context, item, processed.error, isOfCaller) : undefined;
   const hindrance = hasCode(processed.error, "log-lost") ? "log-lost" : why.hindrance;
-  switch (whereToWait({ hindrance, from, hasKey: item.order !== undefined, order: settings.order })) {
+  const order = hasRouteKey(item.message) ? "skip" : settings.order;
+  switch (whereToWait({ hindrance, from, hasKey: item.order !== undefined, order })) {
     case "queue":
       return { item, staysIn: "queue" };
     case "memory":

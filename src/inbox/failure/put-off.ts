@@ -1,6 +1,6 @@
 import { waitAfter } from "../../queue/wait-after.ts";
 import { putOffMessage, type PutOffAnswer } from "../../store/queue/put-off.ts";
-import { hasPartitionKey } from "../../message/keyless.ts";
+import { hasStandInKey } from "../../message/keyless.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Processed } from "../../message/outcome.ts";
@@ -26,7 +26,7 @@ export async function putOff(
   const { pending } = item;
   const isWebhook = isStoredWebhook(item);
   // A message without a key that asks for a delay may be waiting for a later one of its partition.
-  const givesWay = afterMs !== undefined && hasPartitionKey(item.message);
+  const givesWay = afterMs !== undefined && hasStandInKey(item.message);
   const park =
     !givesWay && orderAfter(context.settings, item) === "park-key" && item.message.key !== undefined;
   const counts = failure.counts && pending?.run?.excuses("failure") !== true;

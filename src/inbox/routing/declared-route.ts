@@ -24,6 +24,8 @@ export interface DeclaredRoute {
   readonly hasNeighbours: boolean;
   /** The route's option of this name. */
   readonly keyless?: "parallel" | undefined;
+  /** Whether its format names a key. */
+  readonly namesKey?: boolean | undefined;
   readonly takesWebhooks?: boolean;
   /** Whether a route with `ids()` has the same sender, and so may get the same events. */
   readonly sharesIds?: boolean;

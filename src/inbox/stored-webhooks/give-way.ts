@@ -1,4 +1,5 @@
 // A webhook gives way to earlier ones of its key: one that has just arrived before its handler, and a stored one after its trial.
+import { hasRouteKey } from "../../message/keyless.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
 import { homeName } from "../../store/many-schemas/schema-stores.ts";
 import type { LineQuestion } from "../../store/queue/webhook-lines.ts";
@@ -49,6 +50,7 @@ export function checkLines(tx: LaneTransaction, batch: Batch, { open, behind }: 
     if (!open.includes(item) || behind.has(item)) return false;
     const { copy, request, message } = item;
     const ahead = lines[i]!.filter(({ position }) => copy === undefined || position < BigInt(copy.position));
+    if (hasRouteKey(message)) return ahead.some(({ state }) => state === "untried");
     const isRepeat = copy !== undefined && request?.isStoredFirst !== true;
     return isRepeat ? repeatMustWait(ahead) : mustWait(ahead, message.type ?? "");
   });

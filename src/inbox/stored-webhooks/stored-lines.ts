@@ -1,3 +1,4 @@
+import { hasRouteKey } from "../../message/keyless.ts";
 import { takeAlso, tenantKeyOf, type TakenMessage } from "../../store/queue/take.ts";
 import { readLines } from "../../store/queue/webhook-lines.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -43,7 +44,7 @@ export class StoredLines {
     const { store, name, settings } = this.#context;
     const sources = settings.route.names;
     const isInLine = ({ key, source = "" }: TakenMessage): boolean =>
-      key !== undefined && sources.includes(source);
+      key !== undefined && !hasRouteKey({ key }) && sources.includes(source);
     const hands = [...Map.groupBy(taken.filter(isInLine), tenantKeyOf).values()];
     const lines =
       hands.length === 0

@@ -1,3 +1,4 @@
+import { hasRouteKey } from "../../message/keyless.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { isFromOutbox, putOffBehindEarlier } from "../../store/queue/earlier-messages.ts";
 import { lineOf, type TakenMessage } from "../../store/queue/take.ts";
@@ -11,7 +12,7 @@ export async function waitingForEarlier(
   store: StoreCore,
   taken: readonly TakenMessage[],
 ): Promise<ReadonlySet<TakenMessage>> {
-  const asking = taken.filter((one) => isFromOutbox(one) && one.key !== undefined);
+  const asking = taken.filter((one) => isFromOutbox(one) && one.key !== undefined && !hasRouteKey(one));
   if (asking.length === 0) return new Set();
   const lines = [...Map.groupBy(asking, lineOf).values()].map(positionsOf);
   const putOff = await putOffBehindEarlier(store, lines, positionsOf(taken));
@@ -20,7 +21,7 @@ export async function waitingForEarlier(
   );
   for (const line of Map.groupBy(rest, lineOf).values()) {
     const end = line.findIndex((one, at) => at > 0 && isFromOutbox(one) && !isFromOutbox(line[at - 1]!));
-    if (end > 0) waiting.push(...line.slice(end));
+    if (end > 0 && !hasRouteKey(line[0]!)) waiting.push(...line.slice(end));
   }
   return new Set(waiting);
 }

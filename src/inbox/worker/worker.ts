@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { ignore, type InboxError } from "../../errors.ts";
 import type { Format } from "../../message/formats/format.ts";
+import { hasRouteKey } from "../../message/keyless.ts";
 import { largestGroup } from "../../queue/crash-guard.ts";
 import { createGate, type Gate } from "../../queue/gate.ts";
 import type { ScheduledCall } from "../../queue/scheduled-call.ts";
@@ -272,7 +273,9 @@ export function createWorker({
     if (paused.length === 0 && (!isPaused(ofPause) || (await waitOutPause(ofPause, batch))))
       left = (await workThrough(batch, lane)) ?? [];
     else paused.push(...batch.filter((item) => isOfSource(item) && item.processed === undefined));
-    const time = { tookMs: performance.now() - beganAt, wasInTheWay: lane.isWanted() };
+    // All messages without a key have one lane between them, however many others are free.
+    const wasInTheWay = lane.isWanted() || hasRouteKey(batch[0]!.message);
+    const time = { tookMs: performance.now() - beganAt, wasInTheWay };
     for (const item of batch) if (!left.includes(item)) feed.done(item, time);
     return left;
   }

@@ -19,7 +19,7 @@ export function firstOf(...given: readonly Format[]): Format {
     idTokens: first.idTokens,
     producer: first.producer,
     ...(formats.some(({ findsTenant }) => findsTenant) && { findsTenant: true }),
-    findsKey: formats.every(({ findsKey }) => findsKey),
+    findsKey: formats.some(({ findsKey }) => findsKey),
     lacksProducer: formats.some(({ lacksProducer }) => lacksProducer),
     read: (delivery, maxMessages) => readFirst(formats, delivery, maxMessages),
   };

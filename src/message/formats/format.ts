@@ -83,7 +83,7 @@ export interface Format {
   readonly settings?: string | undefined;
   /** Whether it reads the tenant from each message, as with `tenantFrom`. */
   readonly findsTenant?: boolean | undefined;
-  /** Whether it reads a key from each message, as with `keyPath`. A key that only some brokers or messages have does not count. */
+  /** Whether it names a key, as with `keyPath`. Requests and calls whose messages lack that key then run one at a time too. */
   readonly findsKey?: boolean | undefined;
   /** Whether its messages name no producer, and its options name none either. Then it can only read messages from your own code. */
   readonly lacksProducer?: boolean | undefined;

@@ -169,10 +169,6 @@ function readParts(received: Received, content: Content, places: Places): Receiv
   if (wrong !== undefined) return withFound(reject(received, wrong), found);
   const message = changeMessage(received, { ...found, tenant: found.tenant ?? received.tenant });
   if (isRejected(message)) return message;
-  if (places.key !== undefined && key === undefined) {
-    const warning = `A message has no key in ${places.key.name}, so it does not wait for related messages.`;
-    addNotes(message, { warning });
-  }
   return places.time === undefined ? message : readSentTime(message, content, places.time);
 }
 

@@ -20,6 +20,7 @@ type EventsOf = (delivery: RawDelivery) => VendorEvent | VendorEvent[];
 export function eventsFormat(name: string, producer: string, eventsOf: EventsOf): Format {
   return {
     name,
+    findsKey: true,
     read(delivery, maxMessages) {
       let events: readonly VendorEvent[] = [];
       const items = custom(() => {

@@ -5,10 +5,11 @@ import { comparable } from "../safe-text.ts";
 import type { Body, BodyRow } from "../sealer.ts";
 import type { Traces } from "./find-traces.ts";
 import { openStored } from "../queue/scan-waiting.ts";
+import { ownKeyColumn } from "../queue/own-key.ts";
 
 /** By primary keys. Bundles are only scanned if there is no row. One statement, because a relay may be unpacking the bundle. */
 const bodySql = `
-select w.message_key as key, w.message_type as type, w.headers, encode(w.payload, 'hex') as "payloadHex", w.payload_key_id as "keyId"
+select ${ownKeyColumn("w")}, w.message_type as type, w.headers, encode(w.payload, 'hex') as "payloadHex", w.payload_key_id as "keyId"
   from inbox.waiting w
  where w.position = coalesce($4::text::bigint, (select f.position from inbox.effect f where f.digest = $1::text::uuid))
    and w.digest = $1::text::uuid

@@ -4,6 +4,7 @@ import { splitError } from "../../message/error-place.ts";
 import { isOwn, type Owned } from "../../message/hidden.ts";
 import { hideEcho } from "../../message/hide-echo.ts";
 import { jsonReasons } from "../json-reasons.ts";
+import { ownKeyColumn } from "../queue/own-key.ts";
 
 /**
  * `open`: needs a decision. `retried`: was given back unchanged. `repaired`: was given back with another payload or id.
@@ -74,7 +75,7 @@ export interface QuarantineRow {
 /** The columns of a `QuarantineRow`, from `quarantine q left join decision d`. */
 export const quarantineColumns = `
        q.id::text as id, q.status, ${queueColumns("q.queue")}, q.tenant, q.producer,
-       q.message_id as "messageId", q.message_key as key, q.message_type as type, q.code, q.error, q.error_group as "group",
+       q.message_id as "messageId", ${ownKeyColumn("q")}, q.message_type as type, q.code, q.error, q.error_group as "group",
        q.attempts, q.deliveries, q.payload_bytes as "payloadBytes", q.first_failed_at as "firstFailedAt",
        q.last_failed_at as "lastFailedAt", q.handler_version as "handlerVersion", q.previous_id::text as "previousId",
        d.id::text as "decisionId", d.kind as decision, d.decided_by as "decidedBy", q.decided_at as "decidedAt",

@@ -12,6 +12,7 @@ import { lookAgain } from "./parked.ts";
 import { destinationQueue, queueColumns, queueOf, type QueueFilter } from "./queue-name.ts";
 import { hasRoute, routeValue, withRoutes } from "./route-names.ts";
 import { givenValue, hasProducer, hasValue, soughtProducer, soughtValue } from "../decoded-values.ts";
+import { ownKeyColumn } from "./own-key.ts";
 
 /**
  * `ready`: can be processed now. `scheduled`: can be processed from `dueAt` on. `behind`: waits for an earlier message with the
@@ -97,7 +98,7 @@ export interface WaitingListOptions extends WaitingFilter {
 /** The columns of a `WaitingRow`, from `waiting w`. */
 export const waitingColumns = `
        w.position::text as "position", w.state, ${queueColumns("w.queue")}, nullif(w.source, '') as source, w.tenant, w.producer,
-       w.message_id as "messageId", w.message_key as key, w.message_type as type, w.stored_at as "storedAt",
+       w.message_id as "messageId", ${ownKeyColumn("w")}, w.message_type as type, w.stored_at as "storedAt",
        greatest(extract(epoch from clock_timestamp() - w.stored_at) * 1000, 0)::float8 as "waitedMs", w.due_at as "dueAt",
        nullif(${awaitsEarlier}, false) as "awaitsEarlier",
        nullif(w.due_at = w.held_until, false) as "rateLimited", w.expires_at as "expiresAt", w.attempts, w.deferrals, w.last_code as code, w.last_error as error,

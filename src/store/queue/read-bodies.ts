@@ -4,6 +4,7 @@ import { restoredOrigin } from "../../message/origin.ts";
 import { textArray } from "../array.ts";
 import { columnOf, query, type StoreCore } from "../connection.ts";
 import { storedBody, type BodyRow } from "../sealer.ts";
+import { ownKeyColumn } from "./own-key.ts";
 
 /** The second payload of a conflict is not what its id means, so it is left out. */
 const isStored = `w.queue = $1::text and w.digest is not null
@@ -16,7 +17,7 @@ const sourcesSql = `select distinct w.source from inbox.waiting w where ${isStor
 /** By primary key, in its order. */
 const readSql = (condition: string): string => `
 select w.position::text as "position", replace(w.digest::text, '-', '') as digest, w.tenant, w.producer, w.message_id as id,
-       w.message_key as key, w.message_type as type, w.message_time as time, w.headers,
+       ${ownKeyColumn("w")}, w.message_type as type, w.message_time as time, w.headers,
        encode(w.payload, 'hex') as "payloadHex", w.payload_key_id as "keyId",
        (extract(epoch from w.stored_at) * 1000)::float8 as "storedAt"
   from inbox.waiting w

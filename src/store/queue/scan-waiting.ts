@@ -14,6 +14,7 @@ import {
   type WaitingRow,
 } from "./list-waiting.ts";
 import { queueColumns, queueOf } from "./queue-name.ts";
+import { ownKeyColumn } from "./own-key.ts";
 
 /** A `WaitingFilter` with a range of time. */
 export interface WaitingRange extends WaitingFilter {
@@ -43,7 +44,7 @@ const stateColumns = `replace(w.digest::text, '-', '') as digest, w.state = 'qua
        encode(w.fingerprint, 'hex') || concat(w.message_type, ' ', w.message_time, ' ', w.message_key) as revision`;
 const bodyColumns = `w.headers, encode(w.payload, 'hex') as "payloadHex"`;
 const scannedColumns = `w.position::text as "position", ${queueColumns("w.queue")}, w.tenant, w.producer, w.message_id as "messageId",
-       w.message_key as key, coalesce(octet_length(w.payload), 0) as "payloadBytes", ${stateColumns}`;
+       ${ownKeyColumn("w")}, coalesce(octet_length(w.payload), 0) as "payloadBytes", ${stateColumns}`;
 
 /** The columns of a `StoredRow`, from `waiting w`. */
 export const storedColumns = `${waitingColumns}, ${stateColumns}, ${bodyColumns}`;
