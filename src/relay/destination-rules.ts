@@ -2,6 +2,7 @@ import { anObjectWith, anyOf, aWholeNumber, type OptionRules } from "../util/opt
 import { retryRules } from "../queue/retry.ts";
 import type { DeliveryOptions } from "./destination.ts";
 import { aRateLimit } from "./rate-limit.ts";
+import { endlessWindowMs } from "./repeat-window.ts";
 
 const { maxOutageMs: _, ...ofRetry } = retryRules;
 
@@ -10,13 +11,13 @@ export const destinationRules: OptionRules<DeliveryOptions> = {
   concurrency: aWholeNumber(1, 1_000),
   maxBatch: aWholeNumber(1, 10_000),
   timeoutMs: aWholeNumber(1, 86_400_000),
-  retry: anObjectWith(ofRetry),
+  retry: anObjectWith({ ...ofRetry, idempotencyWindowMs: aWholeNumber(0, endlessWindowMs) }),
   afterRefusal: anyOf("wait", "go-on"),
   rateLimit: aRateLimit,
 };
 
-/** Lifts the limit of 23 hours for effects that may have arrived. It protects a provider's idempotency keys, and a broker or an inbox has none. */
+/** Lifts the default of `retry.idempotencyWindowMs`. It protects a provider's idempotency keys, and a broker, an inbox or a customer's webhook has none. */
 export const repeatableAnyTime = <Options extends DeliveryOptions>(options: Options): Options => ({
   ...options,
-  retry: { ...options.retry, maxElapsedMs: options.retry?.maxElapsedMs ?? 3_650 * 86_400_000 },
+  retry: { ...options.retry, idempotencyWindowMs: options.retry?.idempotencyWindowMs ?? endlessWindowMs },
 });

@@ -8,6 +8,20 @@ export interface DeliveryContext {
   readonly signal: AbortSignal;
 }
 
+/** When a failed effect is tried again. */
+export interface DeliveryRetryOptions extends Omit<RetryOptions, "maxOutageMs"> {
+  /**
+   * For how long an effect is repeated after its first attempt that may have arrived, in milliseconds. It then goes to quarantine. Give a little
+   * less than the time for which your provider keeps an idempotency key, or 0 if it has no such keys. Default: 50 minutes for `deliver` and
+   * `httpDestination`. For `deliverBatch`, it is `maxElapsedMs`, or else 23 hours. A broker, an inbox, a route and `webhookDestination` have no limit.
+   *
+   * @remarks
+   * With the default of 50 minutes, the relay refuses to start if `delayMs`, or `everyMs` of `runDue`, leaves no retry within that time.
+   * A retry from quarantine does not extend the window. If you retry the effect after the window has ended, it gets a new one.
+   */
+  readonly idempotencyWindowMs?: number | undefined;
+}
+
 /** How effects are sent to one destination. */
 export interface DeliveryOptions {
   /** Calls at the same time, for each relay. Default 16; 2 for destinations that take batches, 256 for RabbitMQ and NATS, and 64 for HTTP with a function as `url`. */
@@ -18,8 +32,8 @@ export interface DeliveryOptions {
   readonly timeoutMs?: number | undefined;
   /**
    * When a failed effect is sent again, and when it goes to quarantine: after 20 attempts by default. Attempts do not count while
-   * the destination is down. The longest wait is then a minute, or five for one of several recipients. Even then, an effect that may have arrived is not
-   * repeated after 23 hours, except to a broker, an inbox or a customer's webhook. `maxElapsedMs` replaces that limit, and holds for every failure.
+   * the destination is down. The longest wait is then a minute, or five for one of several recipients. Even then, `maxElapsedMs` ends
+   * the retries, and so does `idempotencyWindowMs` for an effect that may have arrived.
    *
    * @remarks
    * A backoff is kept in PostgreSQL with the failures that led to it, for each destination and recipient. So a restarted
@@ -45,7 +59,7 @@ export interface DeliveryOptions {
    * up to a minute. It prefers the effect that has failed least often. If ten bad effects come before a good one, the
    * good effect waits for several minutes.
    */
-  readonly retry?: Omit<RetryOptions, "maxOutageMs"> | undefined;
+  readonly retry?: DeliveryRetryOptions | undefined;
   /**
    * What happens to later effects with the key of one that went to quarantine: they `wait` for the decision about it, or `go-on`.
    * Default `wait`.

@@ -123,6 +123,7 @@ export class EffectTaker {
       ...plan,
       slots: take.slots,
       ownQueue: ownQueue(settings.name, context.producer),
+      repeatWindow: settings.repeatWindow,
       only,
       continues,
       maxBytes: maxBytesInHand,

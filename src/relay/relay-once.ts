@@ -17,12 +17,14 @@ import { inTurns } from "../util/in-turns.ts";
 import { tuned, tuning } from "../util/tuning.ts";
 import type { RelayOptions } from "./create-relay.ts";
 import { reportRegularly, withProblem, type DestinationHealth } from "./destination-health.ts";
+import { destinationSettings } from "./destination-settings.ts";
 import type { Destination } from "./destination.ts";
 import { LastLooks } from "./last-looks.ts";
 import type { RelayLimits } from "./limits.ts";
 import { firstPauseMs, type AskedPause } from "./pause.ts";
 import { pollForWork } from "./poll.ts";
 import { relayParts, type RelayParts } from "./relay-parts.ts";
+import { refuseLateRepeats } from "./repeat-window.ts";
 import { shareDestination, type SharedDestination } from "./share-destination.ts";
 import { sumHealths } from "./sum-healths.ts";
 
@@ -75,6 +77,8 @@ export class RelayOnce {
   /** Rejects if a schema is away, after the other schemas are served. */
   readonly send = async (call: ScheduledCall, stopping: AbortSignal): Promise<void> => {
     const { options, stores, limits } = this.#parts;
+    for (const [name, given] of Object.entries(options.destinations))
+      refuseLateRepeats(destinationSettings(name, given), call.everyMs);
     if (this.#calls++ === 0)
       this.#shared = Object.entries(options.destinations).map(([name, given]) =>
         shareDestination(name, given),

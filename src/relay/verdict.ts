@@ -111,12 +111,11 @@ export function tooLate(
     if (taken.mayHaveArrived !== true) return expired;
     return { ...expired, code: "destination-unclear", error: earlierAttempt };
   }
-  const { maxElapsedMs } = settings.retry.counted;
-  const isStated = maxElapsedMs !== Infinity;
-  if (now < (isStated ? firstTriedAt + maxElapsedMs : repeatableUntil)) return undefined;
-  const why = isStated
+  const hasElapsed = now >= firstTriedAt + settings.retry.counted.maxElapsedMs;
+  if (!hasElapsed && now < repeatableUntil) return undefined;
+  const why = hasElapsed
     ? "Its first attempt is longer ago than retry.maxElapsedMs."
-    : "That was over 23 hours ago, so the destination may have forgotten its idempotency key.";
+    : "The destination may have forgotten its idempotency key, because retry.idempotencyWindowMs has passed.";
   const text = `${why} Ask the destination whether it arrived before you retry it.`;
   const error = taken.mayHaveArrived === true ? `${earlierAttempt} ${text}` : text;
   return givenUp(taken, { code: "attempts-exhausted", error }, settings);

@@ -59,7 +59,12 @@ export class Scene {
       logger: keepLog().logger,
       retry,
       routes: { orders: { handler: (message) => scene.#handle(message.id, message.json()) } },
-      destinations: { [scene.name]: { via: () => httpDestination({ url, retry }), history: "7d" } },
+      destinations: {
+        [scene.name]: {
+          via: () => httpDestination({ url, retry: { ...retry, idempotencyWindowMs: 23 * hourMs } }),
+          history: "7d",
+        },
+      },
     });
     onTestEnd(t, () => scene.consumer.close());
     onTestEnd(t, () => scene.commit());

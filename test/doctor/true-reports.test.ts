@@ -102,7 +102,7 @@ test("the doctor's advice ends a backoff whose cause is gone", async (t) => {
   const { store, pool, inbox } = await testDesk(t);
   let isBroken = true;
   const deliver = async () => (isBroken ? again("busy") : sent());
-  const retry = { delayMs: 3_600_000, maxDelayMs: 3_600_000 };
+  const retry = { delayMs: 3_600_000, maxDelayMs: 3_600_000, idempotencyWindowMs: 0 };
   const failing = async () =>
     (await doctor(store, { stuckAfterMs: 0 })).find(({ code }) => code === "keeps-failing");
   await startRelay(t, { store }, { there: { deliver, retry } }, { producer: "shop" });

@@ -101,7 +101,7 @@ test("the reminder of docs/advanced/later.md goes out after three days", async (
 
 test("the failure route of docs/advanced/later.md takes the fee back when the email expires", async (t) => {
   const steps = `
-    const email = { retry: { delayMs: 3_600_000, maxDelayMs: 21_600_000 }, deliver: () => again(new Error("down")) };
+    const email = { retry: { delayMs: 3_600_000, maxDelayMs: 21_600_000, idempotencyWindowMs: 82_800_000 }, deliver: () => again(new Error("down")) };
     const relay = await kit.use(billing.with({ destinations: { email } }));
     await relay.route("remind").process({ producer: "test", id: "1", key: "in_1", json: { invoice: "in_1" } });
     await kit.advance("2d", { relay });`;

@@ -160,8 +160,9 @@ test("a relay's death counts as the first attempt, even if the next relay only p
   const place = await testOutbox(t);
   await openDestination(place.store);
   await place.commit((client) => place.outbox.send(client, effect("died")));
-  await place.pool.query("update waiting set stored_at = stored_at - interval '1 day'");
   await takeEffects(place.store);
+  await place.pool.query(`update waiting set stored_at = stored_at - interval '1 day';
+                          update slot set taken_at = taken_at - interval '1 day'`);
   await place.pool.query(
     "update slot set leased_until = now() - interval '1 second' where leased_until is not null",
   );

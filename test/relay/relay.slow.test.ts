@@ -477,7 +477,7 @@ test("a call that takes too long is unclear, and so is one that a stop cuts off"
     destinations: {
       slow: {
         timeoutMs: 60,
-        retry: { delayMs: 3_600_000, maxDelayMs: 3_600_000 },
+        retry: { delayMs: 3_600_000, maxDelayMs: 3_600_000, idempotencyWindowMs: 82_800_000 },
         deliver: ({ id }, { signal }) =>
           new Promise(() => signal.addEventListener("abort", () => aborted.push(id))),
       },

@@ -2,12 +2,20 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { again, createAdmin, defineConsumer, sent, type EffectInput } from "../../src/index.ts";
-import { inboxDestination, type Answer, type Destination } from "../../src/relay.ts";
+import {
+  httpDestination,
+  inboxDestination,
+  webhookDestination,
+  type Answer,
+  type Destination,
+} from "../../src/relay.ts";
 import { shop } from "../consumer/support.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { effect, openDestination, takeEffects } from "./support.ts";
 
 const hourMs = 3_600_000;
+const hours = 60;
+const forgotten = /may have arrived\. .* forgotten its idempotency key/;
 const ann = { by: "ann", why: "it did not arrive" };
 const there = { destination: "there" };
 const unclear = (): Answer => again("timeout", { ambiguous: true, afterMs: hourMs });
@@ -18,7 +26,10 @@ async function charging(t: TestContext, options: Destination = {}, more: Partial
   const { pool, closing, ...place } = await shop(t);
   let calls: string[] = [];
   let answer: () => Answer = sent;
-  const via = (): Destination => ({ ...options, deliver: async ({ id }) => (calls.push(id), answer()) });
+  const via = (): Destination =>
+    options.deliverBatch
+      ? { ...options, deliverBatch: async (all) => all.map(({ id }) => (calls.push(id), answer())) }
+      : { ...options, deliver: async ({ id }) => (calls.push(id), answer()) };
   const consumer = closing(
     defineConsumer({ ...place.options, destinations: { there: { via, history: "90d" } } }),
   );
@@ -28,24 +39,27 @@ async function charging(t: TestContext, options: Destination = {}, more: Partial
     inTransaction(pool, (tx) => consumer.outbox.send(tx, { ...effect(id, rest), destination: "there" }));
   await send("charge", more);
 
-  async function pass(hours: number): Promise<void> {
+  async function pass(minutes: number): Promise<void> {
     const back = (...columns: string[]) =>
-      columns.map((one) => `${one} = ${one} - interval '${hours} hours'`).join();
+      columns.map((one) => `${one} = ${one} - interval '${minutes} minutes'`).join();
     await pool.query(`
       update inbox.attempt set ${back("at")};
       update inbox.quarantine set ${back("decided_at")};
-      update inbox.waiting set ${back("stored_at", "expires_at")}`);
+      update inbox.waiting set ${back("stored_at", "expires_at")};
+      update inbox.slot set ${back("taken_at", "first_taken_at", "leased_until")}`);
     await admin.retryNow(there);
   }
 
   return {
+    consumer,
+    pass,
     pool,
     store,
     admin,
     send,
-    /** Runs the relay so many hours later, and returns the ids that the provider got. */
-    async runAfter(hours: number, given: () => Answer = sent): Promise<readonly string[]> {
-      await pass(hours);
+    /** Runs the relay so many minutes later, and returns the ids that the provider got. */
+    async runAfter(minutes: number, given: () => Answer = sent): Promise<readonly string[]> {
+      await pass(minutes);
       [calls, answer] = [[], given];
       await consumer.runDue({ timeLimitMs: 120_000 });
       return calls;
@@ -55,66 +69,96 @@ async function charging(t: TestContext, options: Destination = {}, more: Partial
   };
 }
 
-test("an effect that may have arrived is repeated for 23 hours, and then only after a decision", async (t) => {
+test("an effect that may have arrived is repeated for 50 minutes, and then only after a decision", async (t) => {
   const { runAfter, errors, retry, send } = await charging(t, {}, { key: "card" });
   await send("next", { key: "card" });
   assert.deepEqual(await runAfter(0, unclear), ["charge"]);
-  assert.deepEqual(await runAfter(22, notArrived), ["charge"]);
-  assert.deepEqual(await runAfter(2), []);
-  assert.match(await errors(), /may have arrived\. That was over 23 hours ago/);
+  assert.deepEqual(await runAfter(45, notArrived), ["charge"]);
+  assert.deepEqual(await runAfter(6), []);
+  assert.match(await errors(), forgotten);
   await retry();
-  assert.deepEqual(await runAfter(48, unclear), ["charge"]);
-  assert.deepEqual(await runAfter(24), []);
+  assert.deepEqual(await runAfter(48 * hours, unclear), ["charge"]);
+  assert.deepEqual(await runAfter(51), []);
   await retry();
   assert.deepEqual(await runAfter(0), ["charge", "next"]);
 });
 
 test("attempts that certainly have not arrived do not start the time", async (t) => {
-  const { runAfter } = await charging(t);
-  assert.deepEqual(await runAfter(48, notArrived), ["charge"]);
-  assert.deepEqual(await runAfter(48, unclear), ["charge"]);
-  assert.deepEqual(await runAfter(22), ["charge"]);
+  const { runAfter } = await charging(t, { retry: { idempotencyWindowMs: hourMs } });
+  assert.deepEqual(await runAfter(48 * hours, notArrived), ["charge"]);
+  assert.deepEqual(await runAfter(48 * hours, unclear), ["charge"]);
+  assert.deepEqual(await runAfter(55), ["charge"]);
 });
 
-test("a retry from quarantine within the 23 hours does not extend them", async (t) => {
+test("a retry from quarantine within a window does not extend it", async (t) => {
   const { runAfter, retry, errors } = await charging(t, { retry: { maxAttempts: 1 } });
-  assert.deepEqual(await runAfter(0, unclear), ["charge"]);
-  assert.deepEqual(await runAfter(2), []);
-  await retry();
-  assert.deepEqual(await runAfter(22), []);
-  assert.match(await errors(), /23 hours/);
+  for (const window of ["first", "second"]) {
+    assert.deepEqual(await runAfter(0, unclear), ["charge"], window);
+    assert.deepEqual(await runAfter(10), []);
+    await retry();
+    assert.deepEqual(await runAfter(41), [], window);
+    assert.match(await errors(), forgotten);
+    await retry();
+  }
 });
 
-test("a relay's death starts the time", async (t) => {
-  const { runAfter, errors, store, pool } = await charging(t);
-  await openDestination(store);
-  assert.equal((await takeEffects(store)).length, 1);
-  await pool.query(
-    "update inbox.slot set leased_until = now() - interval '1 second' where leased_until is not null",
-  );
-  assert.deepEqual(await runAfter(24), []);
-  assert.match(await errors(), /23 hours/);
-});
+for (const [minutes, calls] of [
+  [45, ["charge"]],
+  [51, []],
+] as const)
+  test(`a relay's death starts the time, however long the effect has waited: ${minutes} minutes later`, async (t) => {
+    const { runAfter, errors, store, pass } = await charging(t);
+    await openDestination(store);
+    await pass(5 * hours);
+    assert.equal((await takeEffects(store)).length, 1);
+    assert.deepEqual(await runAfter(minutes), calls);
+    assert.equal(forgotten.test(await errors()), calls.length === 0);
+  });
 
 for (const ids of ["kept", "deleted"])
   test(`a renewal does not repeat an effect that may have arrived long ago, with its id ${ids}`, async (t) => {
-    const { runAfter, errors, admin, pool, retry } = await charging(t, {}, { lifetimeMs: 2 * hourMs });
+    const { runAfter, errors, admin, pool, retry } = await charging(t, {}, { lifetimeMs: hourMs / 2 });
     assert.deepEqual(await runAfter(0, unclear), ["charge"]);
-    assert.deepEqual(await runAfter(24), []);
+    assert.deepEqual(await runAfter(51), []);
     if (ids === "deleted") await pool.query("delete from inbox.attempt; delete from inbox.effect");
     await admin.resend(there, ann, { renewForMs: hourMs, atMost: 1 });
     assert.deepEqual(await runAfter(0), []);
-    assert.match(await errors(), /23 hours/);
+    assert.match(await errors(), forgotten);
     await retry();
     assert.deepEqual(await runAfter(0), ["charge"]);
   });
 
-test("a stated maxElapsedMs replaces the limit", async (t) => {
-  const { runAfter, errors } = await charging(t, { retry: { maxElapsedMs: 72 * hourMs } });
+const deliverBatch = () => Promise.resolve([]);
+const threeDays = { maxElapsedMs: 72 * hourMs };
+const windows: [name: string, Destination, minutes: number, isFromBeforeUpgrade?: true][] = [
+  ["httpDestination", httpDestination({ url: "http://127.0.0.1" }), 50],
+  ["a longer maxElapsedMs", { retry: threeDays }, 50],
+  ["a shorter maxElapsedMs", { retry: { maxElapsedMs: hourMs / 2 } }, 30],
+  ["idempotencyWindowMs", { retry: { idempotencyWindowMs: 48 * hourMs } }, 48 * hours],
+  ["deliverBatch", { deliverBatch }, 23 * hours],
+  ["deliverBatch and maxElapsedMs", { deliverBatch, retry: threeDays }, 72 * hours],
+  ["webhookDestination", webhookDestination({ endpoint: () => undefined }), 72 * hours],
+  ["an attempt before the upgrade", {}, 23 * hours, true],
+  ["such an attempt and maxElapsedMs", { retry: threeDays }, 72 * hours, true],
+  ["such an attempt and idempotencyWindowMs", { retry: { idempotencyWindowMs: hourMs } }, 60, true],
+];
+for (const [name, options, minutes, isFromBeforeUpgrade] of windows)
+  test(`with ${name}, repeats end after ${minutes} minutes`, async (t) => {
+    const { runAfter, errors, pool } = await charging(t, options);
+    assert.deepEqual(await runAfter(0, unclear), ["charge"]);
+    if (isFromBeforeUpgrade) await pool.query("update inbox.attempt set predates_window = true");
+    assert.deepEqual(await runAfter(minutes - 5, unclear), ["charge"]);
+    assert.deepEqual(await runAfter(6), []);
+    assert.match(await errors(), /may have arrived/);
+  });
+
+test("with a window of 0, an effect that may have arrived is never repeated", async (t) => {
+  const { runAfter, retry } = await charging(t, { retry: { idempotencyWindowMs: 0 } });
+  assert.deepEqual(await runAfter(0, notArrived), ["charge"]);
   assert.deepEqual(await runAfter(0, unclear), ["charge"]);
-  assert.deepEqual(await runAfter(48, unclear), ["charge"]);
-  assert.deepEqual(await runAfter(25), []);
-  assert.match(await errors(), /maxElapsedMs/);
+  assert.deepEqual(await runAfter(0), []);
+  await retry();
+  assert.deepEqual(await runAfter(0), ["charge"]);
 });
 
 test("another inbox has no such limit", async (t) => {
@@ -125,5 +169,33 @@ test("another inbox has no such limit", async (t) => {
   });
   const { runAfter } = await charging(t, { retry });
   assert.deepEqual(await runAfter(0, unclear), ["charge"]);
-  assert.deepEqual(await runAfter(240), ["charge"]);
+  assert.deepEqual(await runAfter(240 * hours), ["charge"]);
 });
+
+const asksForWindow = { code: "invalid-option", message: /"there".*retry: \{ idempotencyWindowMs: / };
+const hourly = { delayMs: hourMs, maxDelayMs: hourMs };
+
+test("a service does not start if its delays leave no repeat within the 50 minutes", async (t) => {
+  const { consumer } = await charging(t, { retry: hourly });
+  await assert.rejects(consumer.start(), asksForWindow);
+});
+
+const schedules: [Destination, everyMs: number, isRefused: boolean][] = [
+  [{}, hourMs, true],
+  [{ retry: { delayMs: 0 } }, hourMs, true],
+  [{ retry: { delayMs: 0.6 * hourMs, maxDelayMs: hourMs } }, hourMs / 2, true],
+  [{}, hourMs / 2, false],
+  [{ retry: { delayMs: hourMs } }, 60_000, false],
+  [{ retry: { maxDelayMs: 6 * hourMs } }, 60_000, false],
+  [{ retry: { ...hourly, idempotencyWindowMs: 0 } }, hourMs, false],
+  [{ retry: { maxAttempts: 1 } }, hourMs, false],
+  [{ retry: { maxElapsedMs: hourMs / 2 } }, hourMs, false],
+  [{ deliverBatch, retry: hourly }, hourMs, false],
+];
+for (const [options, everyMs, isRefused] of schedules)
+  test(`runDue every ${everyMs} ms ${isRefused ? "refuses" : "serves"} ${JSON.stringify(options)}`, async (t) => {
+    const { consumer } = await charging(t, options);
+    const call = consumer.runDue({ timeLimitMs: 120_000, everyMs });
+    if (isRefused) await assert.rejects(call, asksForWindow);
+    else assert.equal((await call).effects.sent, 1);
+  });

@@ -36,9 +36,10 @@ for (const { commit } of releases)
     const [expected, stepByStep] = [await newCatalog(t), await restored()];
     const since = new Date();
     await previous.migrate(stepByStep.pool);
-    // These columns have come since, and must be empty in old rows.
+    // These columns have come since, and must be empty in old rows, except `predates_window`.
     await stepByStep.pool.query(
       "alter table waiting add refused_with smallint; alter table worker add process text; " +
+        "alter table attempt add predates_window boolean default true; " +
         "alter table declared_route add secret_headers text, add scrubbed_headers text, add encrypts boolean",
     );
     for (const [way, upgrade] of Object.entries(ways)) {

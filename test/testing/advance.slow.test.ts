@@ -290,14 +290,14 @@ test("effects are sent soon after a long outage has ended, and after the pause t
   assert.equal(happened.length, 8);
 });
 
-test("an effect that may have arrived is not repeated after 23 hours", async (t) => {
+test("an effect that may have arrived is not repeated after 50 minutes", async (t) => {
   const { send, pass, states, happened } = await billingWith(t, {
     deliver: () => again("no answer", { fault: "destination", ambiguous: true }),
   });
   await send({ id: "m" });
-  await pass("22h");
+  await pass("45m");
   assert.deepEqual(await states(), ["scheduled"]);
-  await pass("2h");
+  await pass("10m");
   assert.deepEqual([await states(), happened.length], [["quarantined"], 1]);
 });
 
@@ -552,7 +552,7 @@ test("an effect whose backoff outlasts its lifetime is tried once, and expires",
   let calls = 0;
   const { send, pass, happened } = await billingWith(t, {
     deliver: () => (calls++, again(new Error("Later."), { fault: "effect", ambiguous: false })),
-    email: { retry: { delayMs: dayMs, maxDelayMs: dayMs } },
+    email: { retry: { delayMs: dayMs, maxDelayMs: dayMs, idempotencyWindowMs: 0 } },
   });
   await send({ id: "m", lifetimeMs: 90 * minuteMs });
   await pass("3h");

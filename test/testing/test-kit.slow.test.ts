@@ -267,7 +267,7 @@ test("drain skips the delays of a relay", async () => {
       if (attempts.push(attempt) < 3) throw new Error("not yet");
       return sent();
     },
-    { retry: { delayMs: hourMs, maxDelayMs: hourMs } },
+    { retry: { delayMs: hourMs, maxDelayMs: hourMs, idempotencyWindowMs: 23 * hourMs } },
   );
   await kit.drain({ relay });
   assert.deepEqual([attempts, await kit.effects()], [[1, 2, 3], []]);

@@ -9,6 +9,7 @@ import {
   slowly,
   type Answer,
 } from "../../relay/answer.ts";
+import { repeatableAnyTime } from "../../relay/destination-rules.ts";
 import type { Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { aFunction, checkOptions, required } from "../../util/options/option-rules.ts";
@@ -78,7 +79,7 @@ export function webhookDestination(options: WebhookDestinationOptions): Destinat
   // An async function that finds nothing makes each tenant a recipient.
   const url = (): Promise<string> => Promise.resolve("");
   return sendOverHttp(
-    { ...rest, url, timeoutMs, retry: { ...retry, maxAttempts, maxElapsedMs } },
+    repeatableAnyTime({ ...rest, url, timeoutMs, retry: { ...retry, maxAttempts, maxElapsedMs } }),
     { find, read: readResponse },
   );
 }

@@ -61,6 +61,13 @@ export interface TopUp {
 /** What decides the slot of a message or an effect. */
 export type Placed = Pick<TakenMessage, "key" | "digest">;
 
+/** For how long an effect that may have arrived is repeated, in milliseconds. */
+export interface RepeatWindow {
+  readonly ms: number;
+  /** The same if that attempt was made before the upgrade to 0.14.0. */
+  readonly formerMs: number;
+}
+
 export interface TakeRequest {
   readonly workerId: string;
   readonly leaseMs: number;
@@ -76,6 +83,8 @@ export interface TakeRequest {
   readonly sources?: Sources | undefined;
   /** For effects: the producer's part of the queue. */
   readonly ownQueue?: string | undefined;
+  /** For effects: gives them their `repeatableUntil`. */
+  readonly repeatWindow?: RepeatWindow | undefined;
   /** For effects: the tenants whose effects to leave in the queue. */
   readonly passOver?: readonly string[] | undefined;
   /** The sources of all routes that share this worker's leases. It gives way to the processes of other routes. Default: all. */
@@ -113,21 +122,23 @@ const takeSql = `
 select ${columns}
   from inbox.take_spread_more(${parameters}, ${topUpParameters}, $18::text::text[], inbox.slot_of($19::text, $20::text::uuid)) t`;
 
-/** A function, because a join here would not see effects that were committed while the statement ran. */
-const withDeadlines = (call: string): string => `
+/** A function, because a join here would not see effects that were committed while the statement ran. `window`: two parameters. */
+const withDeadlines = (call: string, window: string): string => `
 with taken as materialized (
   select ${columns}, may_have_deadline
     from ${call} t)
 select t.*, d.left_ms as "leftMs", d.tried_ms as "triedMs", d.unclear,
-       case when d.unclear then inbox.repeatable_ms(t."position"::bigint) end as "repeatableMs"
+       case when d.unclear then inbox.repeatable_for(t."position"::bigint, ${window}) end as "repeatableMs"
   from taken t
   left join inbox.deadlines(array(select "position"::bigint from taken where may_have_deadline),
                             array(select "position"::bigint from taken where suspect)) d on d.effect = t."position"`;
 const takeEffectsSql = withDeadlines(
   `inbox.take_effects_spread_in(${parameters}, inbox.slot_of($12::text, $13::text::uuid))`,
+  "$14::text::bigint, $15::text::bigint",
 );
 const topUpEffectsSql = withDeadlines(
   `inbox.take_effects_spread_more(${parameters}, ${topUpParameters}, $18::boolean)`,
+  "$19::text::bigint, $20::text::bigint",
 );
 
 /** By quarantine_digest and quarantine_repaired. A purge keeps the entries of a message that waits. */
@@ -172,11 +183,12 @@ export async function take(store: StoreCore, queue: string, request: TakeRequest
     request.oldestFirst === true,
   ];
   const only = [request.only?.key, request.only?.digest];
+  const window = [request.repeatWindow?.ms.toString(), request.repeatWindow?.formerMs.toString()];
   const [sql, more] = !queue.startsWith(">")
     ? [takeSql, [...topUpValues(topUp), sourcesParameter(served), ...only]]
     : topUp.slots.length > 0
-      ? [topUpEffectsSql, [...topUpValues(topUp), topUp.isInTurn]]
-      : [takeEffectsSql, only];
+      ? [topUpEffectsSql, [...topUpValues(topUp), topUp.isInTurn, ...window]]
+      : [takeEffectsSql, [...only, ...window]];
   const rows = await queryCommitted<TakenRow>(store, sql, [...values, ...more]);
   // An empty row only says that there is more to look through.
   const taken = rows.filter(({ position }) => position !== undefined);

@@ -349,6 +349,8 @@ create table inbox.attempt (
   held_until       timestamptz,
   -- As in waiting. Null: an effect, or a release before 0.6.0.
   source           text collate "C",
+  -- It was made before the upgrade to 0.14.0, when an effect that may have arrived was repeated for 23 hours. See repeatable_for.
+  predates_window  boolean not null default false,
   constraint attempt_outcome check (outcome in ('failed', 'sent', 'ambiguous', 'rejected', 'expired'))
 );
 create index attempt_digest on inbox.attempt (digest);

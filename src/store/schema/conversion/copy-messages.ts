@@ -1,5 +1,7 @@
 /** Stored and quarantined messages, their attempts, and responses. Messages keep their positions, and entries their numbers. */
 export const copyMessages = `
+-- For all copied attempts. The upgrade that adds this column restores its default.
+alter table inbox.attempt alter column predates_window set default true;
 insert into inbox.attempt (at, digest, queue, outcome, tenant, producer, message_id, handler_version, code, error)
 select failed_at, digest, consumer, 'failed', tenant, producer, message_id, handler_version, code, error
   from inbox.v13_attempt order by id;

@@ -14,16 +14,7 @@ begin
     return;
   end if;
   if cardinality(suspects) > 0 then
-    -- Their relay recorded no attempt. This one has the earliest time at which it can have begun.
-    insert into inbox.attempt (at, position, digest, queue, outcome, tenant, producer, message_id, code)
-    select greatest(w.stored_at, w.due_at, decided.at), w.position, w.digest, w.queue, 'ambiguous', w.tenant, w.producer,
-           w.message_id, 'crashed'
-      from inbox.waiting w
-     cross join lateral (select max(q.decided_at) as at from inbox.quarantine q where q.digest = w.digest) decided
-     where w.position = any (suspects)
-       and not exists (select from inbox.attempt a
-                        where a.digest = w.digest and a.outcome = 'ambiguous' and a.code = 'crashed'
-                          and a.at >= coalesce(decided.at, '-infinity') offset 0);
+    perform inbox.note_lost_effects(suspects, null);
   end if;
   return query
     select w.position::text, (extract(epoch from w.expires_at - asked_at) * 1000)::float8,

@@ -163,6 +163,11 @@ begin
       elsif held.leased_until is not null or held.in_hand is null then
         held.lost := array(select w.position from inbox.waiting w where w.position = any (array(select unnest(held.lost))));
         held.lost := held.lost || inbox.hand_of(queue_name, free.slot);
+        if is_destination and held.leased_until is not null then
+          -- A call may have been running when a top-up set first_taken_at.
+          perform inbox.note_lost_effects(inbox.hand_of(queue_name, free.slot),
+                                          coalesce(held.first_taken_at - interval '10 minutes', held.taken_at));
+        end if;
         held.in_hand := '{}';
       end if;
       if free.slot = any (cancelled_in) then

@@ -1,0 +1,39 @@
+-- For how many more milliseconds a provider will recognize a repeat of an effect that may have arrived. The window begins with the first
+-- such attempt, and lasts former_ms if that attempt predates_window. Only a decision after the window's end begins another one: before
+-- that, the operator may have relied on the idempotency key. Null: no such attempt counts.
+create or replace function inbox.repeatable_for(effect bigint, window_ms bigint, former_ms bigint)
+returns float8
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  asked_at constant timestamptz := clock_timestamp();
+  w record;
+  attempt record;
+  decided_at timestamptz := '-infinity';
+  ends_at timestamptz;
+begin
+  select o.digest, o.source into w from inbox.waiting o where o.position = effect;
+  loop
+    select u.* into attempt
+      from (select a.at - coalesce(a.took_ms, 0) * interval '1 millisecond' as at, a.predates_window,
+                   -- A renewal that has stored the id again stands for attempts that the cleanup has deleted.
+                   a.code = 'renewed' and a.at = (select f.requested_at from inbox.effect f where f.digest = a.digest) as is_over
+              from inbox.attempt a
+             where a.digest = w.digest and (w.source <> '(resend)' or a.position = effect)
+               and inbox.is_unclear(a.outcome, a.code, a.result) offset 0) u
+     where u.at >= decided_at order by u.at limit 1;
+    if not found then
+      return null;
+    end if;
+    ends_at := attempt.at + case when attempt.is_over then 0 when attempt.predates_window then former_ms else window_ms end
+                            * interval '1 millisecond';
+    select min(q.at) into decided_at
+      from (select o.decided_at as at from inbox.quarantine o where o.digest = w.digest offset 0) q where q.at > ends_at;
+    exit when decided_at is null;
+  end loop;
+  return extract(epoch from ends_at - asked_at) * 1000;
+end
+$$;
