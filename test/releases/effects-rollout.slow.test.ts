@@ -1,4 +1,5 @@
-// The shop and the payroll name their destinations alike. They go from 0.12.0 to the working tree and back, while effects wait in each state.
+// The shop and the payroll name their destinations alike. They go from 0.12.0, whose producers shared their slots, to the working tree,
+// and then back to the last release. Meanwhile, effects wait in each state.
 import assert from "node:assert/strict";
 import { describe, test, type TestContext } from "node:test";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -221,9 +222,9 @@ async function rollout(t: TestContext) {
 
 const end = (hold: Hold, pair: Pair) => hold.end(pair.find(({ name }) => name === hold.producer)!);
 
-describe("an upgrade from 0.12.0 and a rollback", { concurrency: 2 }, () => {
+describe("an upgrade from 0.12.0 and a rollback to the last release", { concurrency: 2 }, () => {
   for (const afterwards of ["start", "runDue"])
-    test(`each effect arrives once, in order and with its key, if 0.12.0 comes back with ${afterwards}`, async (t) => {
+    test(`each effect arrives once, in order and with its key, if the last release comes back with ${afterwards}`, async (t) => {
       const world = await rollout(t);
       const { pool, schema, receivers, count, arrival } = world;
       const { effects } = receivers;
@@ -242,25 +243,30 @@ describe("an upgrade from 0.12.0 and a rollback", { concurrency: 2 }, () => {
       await old[1].stop();
       early.push(await world.pauseByOperator(old, "bank-1"));
       late.push(await world.pauseByOperator(old, "bank-2"));
-      const before = await world.deploy("0.12.0");
-      for (const one of before) await one.start();
-      early.push(...(await world.holdKeys(before, "early")));
-      late.push(...(await world.holdKeys(before, "late")));
-      const traffic = world.traffic(before);
-      await traffic.moreRounds(2);
-
-      const inFlight = await world.keepInFlight(before);
+      const filling = await world.deploy("0.12.0");
+      for (const one of filling) await one.start();
+      early.push(...(await world.holdKeys(filling, "early")));
+      late.push(...(await world.holdKeys(filling, "late")));
+      const oldTraffic = world.traffic(filling);
+      await oldTraffic.moreRounds(2);
+      for (const one of filling) await one.stop();
+      await oldTraffic.moreRounds(2);
+      await oldTraffic.stop();
       assert.ok((await count("effect_bundle")) > 0);
       assert.equal(await count("quarantine where status = 'open'"), 2 * tenants.length);
 
       await products.today.migrate(pool, { schema });
-      await traffic.moreRounds(2);
       const today = await world.deploy("today");
+      const traffic = world.traffic(today);
+      await traffic.moreRounds(2);
       for (const one of today) await one.start();
       assert.ok((await count("waiting where queue = '>partner' and slot >= 64")) > 0);
+      const inFlight = await world.keepInFlight(today);
+      const before = await world.deploy("last");
+      for (const one of before) await one.start();
       await inFlight.answer();
 
-      // Both releases request, and each sends effects of both producers.
+      // Both releases request and send.
       traffic.state.pairs = [before, today];
       const since = effects.length;
       const senders = () =>
@@ -290,10 +296,10 @@ describe("an upgrade from 0.12.0 and a rollback", { concurrency: 2 }, () => {
         await one.bundle(line);
       }
 
-      // 0.12.0 runs alone on the new schema. One producer goes last, so that 0.12.0 must find work in its slots alone.
-      const back = await world.deploy("0.12.0");
+      // The last release runs alone on the new schema.
+      const back = await world.deploy("last");
       if (afterwards === "start") for (const one of back) await one.start();
-      const runDue = () => back[0].consumer.runDue({ timeLimitMs: 900_000 });
+      const runDue = () => Promise.all(back.map(({ consumer }) => consumer.runDue({ timeLimitMs: 900_000 })));
       const meanwhile = afterwards === "runDue" ? runDue : undefined;
       await arrival(allBut(late), meanwhile);
       for (const one of back) {

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import * as current from "../../src/index.ts";
 import { shop } from "../consumer/support.ts";
 import { importReleased } from "./build-release.ts";
+import { reinstall } from "./old-schema.ts";
 
 /** The last release that rounds. */
 const released = (await importReleased("ff572b0c", ["src/index.ts"])) as typeof current;
@@ -28,12 +29,6 @@ const effectForwards: typeof forwards = {
   "the key": (_, { key }) => ({ order: key }),
 };
 
-const turns = [
-  [released, current],
-  [current, released],
-  [current, current],
-] as const;
-
 test("ids, keys and fingerprints are those of the release that rounds", () => {
   const [before, now] = [released, current].map(({ formats }) => {
     const format = formats.json({ producer: "shop", idPath: "/id", keyPath: "/lines/0/at" });
@@ -46,7 +41,7 @@ test("ids, keys and fingerprints are those of the release that rounds", () => {
   assert.equal(now![0], large);
 });
 
-test("a forwarded body is no conflict across an upgrade or a rollback", async (t) => {
+test("a forwarded body is no conflict across an upgrade", async (t) => {
   const { options, closing, pool, admin } = await shop(t);
   let work: current.MessageHandler = () => [];
   const open = (release: Release) =>
@@ -74,31 +69,32 @@ test("a forwarded body is no conflict across an upgrade or a rollback", async (t
     }
   }
 
-  for (const [turn, releases] of turns.entries()) {
+  /** Forwards the body in each way, under the ids of this turn. */
+  async function forwardAll(release: Release, turn: string, isFirst: boolean): Promise<void> {
     for (const [name, forward] of Object.entries(effectForwards)) {
       const id = `${name} ${turn}`;
       const jsonOf = (message: current.Message) => forward(message.json() as Order, message);
       work = (message, { outbox }) => void outbox.send({ destination: "erp", id, json: jsonOf(message) });
-      for (const release of releases) assert.equal(await handle(release), "applied", id);
-      for (const [at, release] of releases.entries()) {
-        const fresh = await sendInOwnTransaction(release, `own ${id}`, jsonOf(messageOf(release)));
-        assert.equal(fresh, at === 0, id);
-      }
+      assert.equal(await handle(release), "applied", id);
+      assert.equal(await sendInOwnTransaction(release, `own ${id}`, jsonOf(messageOf(release))), isFirst, id);
     }
     work = () => [];
-    for (const [name, forward] of Object.entries(forwards)) {
+    for (const [name, forward] of Object.entries(forwards))
       for (const call of ["process", "accept"] as const) {
         const id = `${name} ${turn} ${call}`;
-        const outcomes: string[] = [];
-        for (const release of releases) {
-          const message = messageOf(release);
-          const given = { producer: "copies", id, json: forward(message.json() as Order, message) };
-          outcomes.push((await consumers.get(release)!.route("orders")[call](given)).outcome);
-        }
-        assert.deepEqual(outcomes, call === "process" ? ["applied", "duplicate"] : ["stored", "stored"], id);
+        const message = messageOf(release);
+        const given = { producer: "copies", id, json: forward(message.json() as Order, message) };
+        const { outcome } = await consumers.get(release)!.route("orders")[call](given);
+        assert.equal(outcome, call === "accept" ? "stored" : isFirst ? "applied" : "duplicate", id);
       }
-    }
   }
+
+  await reinstall(pool, released);
+  await forwardAll(released, "before", true);
+  await consumers.get(released)!.close();
+  await current.migrate(pool);
+  await forwardAll(current, "before", false);
+  for (const isFirst of [true, false]) await forwardAll(current, "after", isFirst);
   assert.equal(await admin.countQuarantine(), 0);
 
   work = (message, { outbox }) => void outbox.send({ destination: "erp", id: "one", json: message.json() });

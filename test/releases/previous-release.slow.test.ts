@@ -74,7 +74,7 @@ test("the release before the previous one gets schema-newer", async (t) => {
     routes: { orders: { handler: () => assert.fail() } },
   });
   onTestEnd(t, () => consumer.close());
-  const refusal = { code: "schema-newer", message: /needs transactional-inbox 0\.12\.0 or later/ };
+  const refusal = { code: "schema-newer", message: /needs transactional-inbox 0\.13\.0 or later/ };
   await assert.rejects(consumer.start({ port: false, signals: false }), refusal);
   await assert.rejects(older.migrate(pool, { schema }), refusal);
 });

@@ -30,6 +30,7 @@ export const rollingReleases = [
   { commit: "a60baeff", version: "0.10.0", schemaVersion: 44, afterDump: "2027-01-04T03:23:18Z" },
   { commit: "d66cb5af", version: "0.11.0", schemaVersion: 46, afterDump: "2027-01-04T21:48:36Z" },
   { commit: "ff572b0c", version: "0.12.0", schemaVersion: 51, afterDump: "2027-01-05T22:28:14Z" },
+  { commit: "51baf43b", version: "0.13.0", schemaVersion: 74, afterDump: "2027-01-10T05:29:28Z" },
 ] as const satisfies readonly ReleaseRow[];
 
 /** All releases, oldest first. */

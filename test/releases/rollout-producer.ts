@@ -1,4 +1,4 @@
-// One process of a producer in effects-rollout.slow.test.ts. The same program runs on 0.12.0 and on the working tree.
+// One process of a producer in effects-rollout.slow.test.ts. The same program runs on each release and on the working tree.
 import assert from "node:assert/strict";
 import type pg from "pg";
 import * as main from "../../src/index.ts";
@@ -8,12 +8,14 @@ import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { testPool } from "../support/postgres.ts";
 import { importReleased } from "./build-release.ts";
+import { lastRelease } from "./releases.ts";
 import type { Receivers, Release, Requested } from "./rollout-receivers.ts";
 
 type Product = typeof main & Pick<typeof relay, "httpDestination">;
 
 export const products: Readonly<Record<Release, Product>> = {
   "0.12.0": (await importReleased("ff572b0c", ["src/index.ts", "src/relay.ts"])) as Product,
+  last: (await importReleased(lastRelease, ["src/index.ts", "src/relay.ts"])) as Product,
   today: { ...main, httpDestination: relay.httpDestination },
 };
 

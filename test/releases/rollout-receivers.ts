@@ -8,7 +8,7 @@ import type * as effectIds from "../../src/outbox/effect-id.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { importReleased } from "./build-release.ts";
 
-export type Release = "0.12.0" | "today";
+export type Release = "0.12.0" | "last" | "today";
 
 /** A status, and the seconds for `Retry-After`. */
 export type Reply = readonly [status: number, retryAfter?: number];
@@ -98,7 +98,7 @@ export class Receivers {
     if (effect.isBarred) yield `a call of ${release} before its time`;
     if (effect.calls.some(({ status = 200 }) => status === 200)) yield "a double";
     // A relay of 0.12.0 sends the effects of all producers.
-    if (release === "today" && receiver !== effect.producer) yield "the wrong receiver";
+    if (release !== "0.12.0" && receiver !== effect.producer) yield "the wrong receiver";
     const line = (["producer", "destination", "tenant", "key"] as const).map(
       (name) => (one: Requested) => one[name] === effect[name],
     );

@@ -27,7 +27,7 @@ async function newCatalog(t: Parameters<typeof testDatabase>[0]): Promise<string
 const shopTables = ["booked", "booked_n_seq", "paid_out", "paid_twins"];
 
 for (const { commit } of releases)
-  test(`the dump of ${commit} gets the catalog of a new database, and the rows that 0.12.0 left`, async (t) => {
+  test(`the dump of ${commit} gets the catalog of a new database, and the rows that the last release left`, async (t) => {
     const scripts = ["create schema inbox", dumpScript(commit, "inbox")];
     async function restored(): Promise<TestDatabase> {
       const url = await copiedDatabase(t, scripts);
@@ -36,12 +36,8 @@ for (const { commit } of releases)
     const [expected, stepByStep] = [await newCatalog(t), await restored()];
     const since = new Date();
     await previous.migrate(stepByStep.pool);
-    // These columns have come since, and must be empty in old rows, except `predates_window`.
-    await stepByStep.pool.query(
-      "alter table waiting add refused_with smallint; alter table worker add process text; " +
-        "alter table attempt add predates_window boolean default true; " +
-        "alter table declared_route add secret_headers text, add scrubbed_headers text, add encrypts boolean",
-    );
+    // This column has come since.
+    await stepByStep.pool.query("alter table attempt add predates_window boolean default true");
     for (const [way, upgrade] of Object.entries(ways)) {
       const database = await restored();
       await upgrade(database);
@@ -145,12 +141,6 @@ for (const [way, upgrade] of Object.entries(ways)) {
   });
 }
 
-/** Their names stay for one release, without their arguments. */
-const unused =
-  "accept call_earlier cancel first_kept first_waiting look look_for store_behind take take_effects take_effects_spread take_from take_spread withdraw".split(
-    " ",
-  );
-
 test("each function that the previous release calls keeps its arguments and its result, and no name is there twice", async (t) => {
   const { pool, schema } = await testDatabase(t);
   const sql = `select proname as name, pg_get_function_arguments(oid) as takes, pg_get_function_result(oid) as gives
@@ -161,9 +151,7 @@ test("each function that the previous release calls keeps its arguments and its 
   const after = (await pool.query<{ name: string }>(sql, [schema])).rows;
   assert.deepEqual(
     after.filter(({ name }) => before.some((old) => old.name === name)),
-    before.map((old) =>
-      unused.includes(old.name) ? { ...old, takes: "cid, cid, cid", gives: "void" } : old,
-    ),
+    before,
     "Give the new form another name, and let the old function call it.",
   );
   assert.equal(new Set(after.map(({ name }) => name)).size, after.length);

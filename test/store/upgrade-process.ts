@@ -42,8 +42,7 @@ const consumer = defineConsumer({
   pool,
   schema,
   retry: { delayMs: 20 },
-  // The program of 0.12.0 stores its messages under the name of the source.
-  routes: { payments: { formerNames: [source.name], source: () => source, handler } },
+  routes: { payments: { source: () => source, handler } },
   destinations: {
     mail: { deliver: ({ id }) => pool.query("insert into mail (id) values ($1)", [id]).then(() => sent()) },
   },

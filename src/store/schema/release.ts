@@ -26,7 +26,7 @@ export function thisRelease(): Release {
   const files = sqlFiles();
   return {
     ...thisVersion,
-    previous: { version: "0.12.0", schemaVersion: 51 },
+    previous: { version: "0.13.0", schemaVersion: 74 },
     baseline: statementsOf(files["tables.sql"]!),
     upgrades: matching(files, /^upgrades\/(\d+)-(.+)\.sql$/).map(([text, version, name]) => ({
       version: Number(version),

@@ -25,10 +25,11 @@ export const fill: Fill = {
     for (const id of ["jane", "john"]) await open.order("addresses", id, { json: `${id}@example.com` });
     await open.relay();
     const search = { text: "jane@example.com" };
-    const { isComplete } = await open.admin.eraseMatching("courier", search, ann("a customer has left"), {
+    const { erased, left } = await open.admin.eraseMatching("courier", search, ann("a customer has left"), {
       atMost: 2,
     });
-    assert.ok(isComplete);
+    // It is not complete, because the courier lacks the keys of the depot.
+    assert.deepEqual([erased.history, left], [2, []]);
   },
   async "a message that its handler has ignored"(shop) {
     await using open = openCourier(shop, ["known"]);

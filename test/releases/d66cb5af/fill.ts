@@ -37,7 +37,7 @@ export const fill: Fill = {
     await open.order("acme", "held");
     shop.writeConsumer(
       "dying.mjs",
-      'name: "dying", destinations: { held: () => process.kill(process.pid, "SIGKILL") }',
+      'name: "held", destinations: { held: () => process.kill(process.pid, "SIGKILL") }',
     );
     assert.equal(await shop.command("relay", "--module", "dying.mjs"), "SIGKILL");
     await shop.admin.cancel(

@@ -11,8 +11,8 @@ export const fill: Fill = {
     for (const id of ["sale-kept", "sale-erased"]) await open.bazaar.route("sales").process(payment(id));
     await open.bazaar.route("stripe").fetch(requests.stripe("evt_skipped"));
     const asked = ann("the customer asked");
-    await shop.admin.erase("bazaar", { tenant: "", producer: "shop", id: "sale-erased" }, asked);
     await shop.admin.cancel({ destination: "transfers", producer: "bazaar", id: "sale-erased" }, asked);
+    await shop.admin.erase("bazaar", { tenant: "", producer: "shop", id: "sale-erased" }, asked);
   },
   async "the copies of failed webhooks"(shop) {
     await using open = openBazaar(shop, notNow);

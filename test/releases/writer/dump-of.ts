@@ -13,6 +13,9 @@ const major = "15";
 /** Matches the path of a folder that the shop has made for its files. */
 const temporaryFolders = new RegExp(`${realpathSync(tmpdir())}/inbox-release-\\w+/`, "g");
 
+/** Matches the host in the name of a worker's process, before its pid and its random part. */
+const workerHosts = new RegExp(`(?<=\\t)${RegExp.escape(hostname())}(?= \\d+ [\\da-f-]{36})`, "g");
+
 /** Lets a release fill a new database, and returns the dump. */
 export async function dumpOf(commit: Released): Promise<string> {
   const { fillDatabase } = await importFill(commit);
@@ -28,8 +31,11 @@ export async function dumpOf(commit: Released): Promise<string> {
     await fillDatabase(commit, { url: server.url, folder, program });
     const pgDump = join(debianHome(major), "bin/pg_dump");
     const dump = execFileSync(pgDump, ["--no-owner", server.url], { encoding: "utf8", maxBuffer: 2 ** 26 });
-    // Only psql knows \restrict. A replay stores the full path of its file.
-    const portable = dump.replace(/^\\(un)?restrict .*\n/gm, "").replace(temporaryFolders, "");
+    // Only psql knows \restrict. A replay stores the full path of its file, and a worker its host.
+    const portable = dump
+      .replace(/^\\(un)?restrict .*\n/gm, "")
+      .replace(temporaryFolders, "")
+      .replace(workerHosts, "shop");
     refuseMachineNames(portable);
     return portable;
   } finally {

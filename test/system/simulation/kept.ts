@@ -38,7 +38,7 @@ const lasting = {
 const numbered = (...kinds: readonly StepKind[]): Kept["steps"] =>
   kinds.map((kind, index) => [kind, index + 1]);
 
-/** Returns the two histories that upgrade from a release and roll back to it. For 0.12.0, their seeds are 1200001 and 1200002. */
+/** Returns the two histories that upgrade from a release and roll back to it. For 0.13.0, their seeds are 1300001 and 1300002. */
 function movesFrom({ commit: from, version }: (typeof rollingReleases)[number]): [number, Kept][] {
   const [major, minor, patch] = version.split(".").map(Number) as [number, number, number];
   const seed = major * 100_000_000 + minor * 100_000 + patch * 1_000;
