@@ -1,5 +1,6 @@
 import { ignore, InboxError } from "../errors.ts";
 import { noRequest, requestHeader } from "../message/stored-webhook.ts";
+import { dueTimes } from "../store/effects/due-times.ts";
 import { detourName } from "../store/many-schemas/detour-name.ts";
 import { outboxProducer } from "../store/queue/earlier-messages.ts";
 import { hint } from "../store/queue/hints.ts";
@@ -8,6 +9,7 @@ import type { Store } from "../store/store.ts";
 import { again } from "./answer.ts";
 import { repeatableAnyTime } from "./destination-rules.ts";
 import type { DeliveryContext, Destination } from "./destination.ts";
+import type { Effect } from "./effect.ts";
 import { inboxDestination, type EffectContent } from "./inbox-destination.ts";
 
 /** A route of the consumer that a relay belongs to. */
@@ -44,8 +46,7 @@ export function routeDestination(route: OwnRoute): Destination {
       // Those messages get later positions when they arrive in the schema, so the new ones would not wait for them.
       if (store.schema !== home.schema && (await waits(home, detourName(consumer, store.schema))))
         return effects.map(() => again(inDetour, { fault: "destination", ambiguous: false }));
-      // After downtime, several effects of a key may be due. By default, an effect's time is when it fell due.
-      const inOrder = effects.toSorted((a, b) => Number(a.time ?? 0) - Number(b.time ?? 0));
+      const inOrder = effects.length > 1 ? await asTheyFellDue(store, effects) : effects;
       const messages = inOrder.map((effect) => forOwnRoute(route, effect));
       const answers = await inboxDestination({ store, consumer, route: storesAs }).deliverBatch!(
         messages,
@@ -55,6 +56,26 @@ export function routeDestination(route: OwnRoute): Destination {
       return effects.map((effect) => answers[inOrder.indexOf(effect)]);
     },
   };
+}
+
+/**
+ * Sorts effects, which come in the order of their requests, as the route would have got them without a backlog. One with a delay belongs
+ * where that delay ends. The others keep their order, whatever their `time`, which the caller can set.
+ */
+async function asTheyFellDue(store: Store, effects: readonly Effect[]): Promise<readonly Effect[]> {
+  const times = await dueTimes(
+    store,
+    effects.map(({ digest }) => digest),
+  );
+  let latest = 0;
+  const moments = new Map(
+    effects.map((effect) => {
+      const { storedAt = 0, dueAt } = times.get(effect.digest) ?? {};
+      latest = Math.max(latest, storedAt);
+      return [effect, dueAt ?? latest];
+    }),
+  );
+  return effects.toSorted((a, b) => moments.get(a)! - moments.get(b)!);
 }
 
 const inDetour = new InboxError(

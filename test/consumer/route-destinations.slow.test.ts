@@ -238,6 +238,22 @@ describe("a route destination", { concurrency: 4 }, () => {
     assert.deepEqual(await it.booked(2), ["remind: warning", "remind: end"]);
   });
 
+  test("after downtime, effects without a delay keep the order of their requests, whatever their time", async (t) => {
+    const it = await billing(t);
+    const effect = (id: string, agoMs: number) => ({ id, key: "k", time: new Date(Date.now() - agoMs) });
+    await it.send({ ...effect("later", dayMs), delayMs: 20 });
+    await until(() => it.count("waiting where due_at < now()"));
+    for (const [id, agoMs] of Object.entries({ open: 2 * dayMs, credit: 4 * dayMs, close: 3 * dayMs }))
+      await it.send(effect(id, agoMs));
+    await it.start();
+    assert.deepEqual(await it.booked(4), [
+      "remind: later",
+      "remind: open",
+      "remind: credit",
+      "remind: close",
+    ]);
+  });
+
   test("while a consumer is renamed, it waits for a message under the other name", async (t) => {
     const it = await billing(t);
     it.faults.set("1", "quarantine");
