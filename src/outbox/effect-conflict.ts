@@ -35,7 +35,7 @@ export const conflicting: WeakMap<object, NewEffect> = new WeakMap();
 export function effectConflict(effect: NewEffect | undefined, first?: Uint8Array | null): InboxError {
   const error = new InboxError(
     "effect-conflict",
-    `The effect ${showValue(effect?.id)} to ${showValue(effect?.destination)} was cancelled, or was asked for before with another payload. ` +
+    `The effect ${showValue(effect?.id)} to ${showValue(effect?.destination)} was cancelled or discarded, has expired, or was asked for before with another payload. ` +
       differingFields(first, effect?.payload) +
       'If this is a new effect, put what makes it new into its id, as in "reminder/17/2". ' +
       "If it is the same effect, keep the current time and random values out of its payload.",

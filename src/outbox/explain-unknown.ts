@@ -1,3 +1,4 @@
+import { InboxError } from "../errors.ts";
 import { showValue } from "../util/show-value.ts";
 import type { Log } from "../observe/log.ts";
 import type { ChangeIn } from "../store/effects/cancel.ts";
@@ -9,10 +10,25 @@ const searchesInAMinute = 20;
 
 const searches = new WeakMap<Log, { readonly since: number; count: number }>();
 
-/** Warns if an effect that `cancel` or `replace` did not find exists under another tenant or producer. `usual`: the caller's own names. */
+/** An effect that `cancel` or `replace` looks for. */
+export interface Sought {
+  /** Whether it has no tenant only because neither its call nor a message has named one. */
+  readonly omitsTenant?: boolean | undefined;
+}
+
+/** Notes whether the `call` has left out the tenant of its effect. */
+export const asSought = <Effect extends NamedEffect>(
+  effect: Effect,
+  call: { readonly tenant?: string | undefined },
+): Effect & Sought => ({ ...effect, omitsTenant: effect.tenant === "" && typeof call.tenant !== "string" });
+
+/**
+ * Looks under other tenants and producers for an effect that `cancel` or `replace` did not find. Throws `invalid-effect` if the call has
+ * left out the tenant that has it. Any other find may be another effect with the same id, and gets a warning. `usual`: the caller's own names.
+ */
 export async function explainUnknown(
   tx: ChangeIn,
-  effect: NamedEffect,
+  effect: NamedEffect & Sought,
   { log, usual }: { readonly log: Log; readonly usual: Owner },
 ): Promise<void> {
   if (!maySearch(log)) return;
@@ -21,6 +37,12 @@ export async function explainUnknown(
   );
   const other = await findNamesake(tx, effect, likely);
   if (other === undefined) return;
+  if (effect.omitsTenant === true && other.producer === effect.producer)
+    throw new InboxError(
+      "invalid-effect",
+      `The effect ${showValue(effect.id)} to ${showValue(effect.destination)} was not cancelled or replaced, because it has a tenant, and the call names none. ` +
+        'Pass its tenant. If you mean an effect without a tenant, pass tenant: "".',
+    );
   const text =
     `The effect ${showValue(effect.id)} to ${showValue(effect.destination)} was not cancelled or replaced, because it is unknown for ` +
     `${nameOf(effect)}. An effect with that id exists for ${nameOf(other)}. If you meant that effect, name its tenant and producer.`;

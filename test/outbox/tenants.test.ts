@@ -145,6 +145,22 @@ test("a declared version does not send again what an earlier version has request
   );
 });
 
+test("a cancel or a replacement that leaves out the tenant of its effect throws", async (t) => {
+  const { inbox, store, pool } = await testInbox(t);
+  const outbox = testOutbox({ store, producer: "accounting" });
+  await handle(inbox, "a", (outbox) => outbox.send(mail("r")));
+  for (const call of ["cancel", "replace"] as const) {
+    assert.equal(await handle(inbox, "", (outbox) => outbox[call](mail("r"))), "invalid-effect");
+    await assert.rejects(
+      inTransaction(pool, (tx) => outbox[call](tx, mail("r"))),
+      /Pass its tenant/,
+    );
+    assert.equal(await handle(inbox, "", (outbox) => outbox[call]({ ...mail("r"), tenant: "" })), "unknown");
+    assert.equal(await handle(inbox, "", (outbox) => outbox[call](mail("never requested"))), "unknown");
+  }
+  assert.deepEqual(await waitingIn(store), ["a|r first"]);
+});
+
 test("the log says if an unknown effect exists under another tenant or producer", async (t) => {
   const { inbox, store, pool, logged } = await testInbox(t);
   const own = keepLog();

@@ -2,7 +2,7 @@ import { descentOf } from "../../message/descent.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Message } from "../../message/message.ts";
 import { withAddress } from "../../outbox/check-effect.ts";
-import { explainUnknown } from "../../outbox/explain-unknown.ts";
+import { explainUnknown, type Sought } from "../../outbox/explain-unknown.ts";
 import type { ChangeIn, EffectAddress } from "../../store/effects/cancel.ts";
 import { sendStatement } from "../../store/effects/send.ts";
 import { InboxStatement } from "../../store/transaction/own-role.ts";
@@ -32,7 +32,7 @@ export interface OutboxCall extends TenantSource {
  * Cancels or replaces an effect in a handler's transaction. `earlier`: effects that were asked for in this transaction. They are stored
  * first, so that the change finds them. Storing them again at the end adds nothing, unless a savepoint has undone this.
  */
-export async function changeEffect<Effect extends EffectAddress & Inheriting, Answer>(
+export async function changeEffect<Effect extends EffectAddress & Inheriting & Sought, Answer>(
   { context, tx, item, tenant }: OutboxCall,
   { effect, earlier }: { readonly effect: Effect; readonly earlier: readonly Requested[] },
   change: (tx: ChangeIn, effect: Effect) => Promise<Answer>,

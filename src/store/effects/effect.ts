@@ -28,7 +28,7 @@ export interface NewEffect extends AskedEffect {
   readonly payload: Uint8Array | null;
   /** The first 16 bytes of the SHA-256 of the payload, in hex digits; `""` for none. */
   readonly fingerprint: string;
-  /** Whether storing it fails, as for a conflict, if its id was cancelled. */
+  /** Whether storing it fails, as for a conflict, if its id was cancelled or discarded, or has expired. */
   readonly refusesCancelled?: boolean | undefined;
 }
 
