@@ -72,7 +72,7 @@ const final = {
   "handler-rejected":
     "The handler threw PermanentError or returned quarantine(…). The message is in quarantine.",
   "not-stored":
-    "The handler of a stored webhook read a credential, or another part of the request that is not stored. It is in quarantine. A redelivery runs the handler again. Or a message or an effect from a history lacks a secret header.",
+    "A webhook's handler read a part of the request that its route does not store. The webhook is in quarantine, and the error has the line to add. A redelivery runs the handler again. Or a message or an effect from a history lacks a secret header.",
   "attempts-exhausted":
     "The message failed as often, or for as long, as its retry options allow, or someone has given up on it. It is in quarantine.",
   "log-changed":

@@ -5,18 +5,22 @@ import { Refused } from "../inbox/failure/failure.ts";
 import { slipIn } from "../inbox/handlers/dropped-work.ts";
 import { isNotTaken, notTakenResult } from "../inbox/handlers/ignoring.ts";
 import { notesOf } from "../message/create-message.ts";
-import { requestStateOf } from "../inbox/stored-webhooks/request-state.ts";
+import { requestStateOf, showsWholeRequest } from "../inbox/stored-webhooks/request-state.ts";
 import type { Message } from "../message/message.ts";
+import type { KeptParts } from "../message/request-parts.ts";
 import { isAnswer } from "../relay/answer.ts";
 import { isThenable } from "../util/is-thenable.ts";
 import type { Exchange, Keeping } from "../webhooks/exchange.ts";
+import { withShownRequest } from "../webhooks/keep/shown-request.ts";
 import { withRequest } from "../webhooks/read/served-request.ts";
 import { isResponse } from "../webhooks/answer/stored-response.ts";
 
 /** What a route adds to its handler. */
 export interface Binding {
-  /** Returns the request of a message whose sender is not waiting any more, if it had one. */
-  readonly requestOf: (message: Message) => Request | undefined;
+  /** Whether a message whose sender is not waiting any more came with a request. */
+  readonly wasRequest: (message: Message) => boolean;
+  /** The parts of a request that the route lists. */
+  readonly listed: KeptParts;
   /** Whether a response with a status from 300 to 499 commits. That is the final answer to a request with an Idempotency-Key. */
   readonly commitsRefusal: boolean;
   /** Whether a response is the result of a call, such as `process`. */
@@ -37,7 +41,8 @@ export function bindHandler<Data, Context extends HandlerContext>(
 ): MessageHandler<Data> {
   return (message, context) => {
     const before = notesOf(message);
-    const noted = requestStateOf(message)?.exchange as Exchange | undefined;
+    const state = requestStateOf(message);
+    const noted = state?.exchange as Exchange | undefined;
     const exchange = noted !== undefined && binding.isOwn?.(noted) === true ? noted : undefined;
     // A wrapper may call `byType`, and then answer by itself.
     const read = (value: unknown): unknown => {
@@ -46,9 +51,10 @@ export function bindHandler<Data, Context extends HandlerContext>(
       const isIgnored = notes !== before && notes?.ignored === true && notes.hasHandler !== true;
       return isIgnored && (value === undefined || isResponse(value)) ? notTakenResult() : result;
     };
-    const request = exchange?.request ?? binding.requestOf(message);
     // Not a copy, which would make the context's signal.
-    if (request !== undefined) withRequest(context, request);
+    if (exchange !== undefined && showsWholeRequest(state!)) withRequest(context, exchange.request);
+    else if (exchange !== undefined || binding.wasRequest(message))
+      withShownRequest(context, { message, listed: binding.listed });
     const keeping = exchange === undefined ? binding.keepingOf?.(message) : exchange.keeping;
     if (keeping === undefined) return whenSettled(handler(message, context as Context), read);
     keeping.answer = undefined;

@@ -1,6 +1,5 @@
 import { bindBatch, bindHandler, type Binding } from "./bind-handler.ts";
-import { secretNamesOf, type SecretNames } from "../webhooks/keep/request-secrets.ts";
-import { requestOf, withSecretHeaders } from "../webhooks/keep/stored-request.ts";
+import { withShownHeaders } from "../webhooks/keep/shown-request.ts";
 import { mayHaveBeenRequest } from "../inbox/stored-webhooks/webhook-rules.ts";
 import type { Handler } from "../inbox/handler.ts";
 import { storedName } from "../inbox/routing/source-names.ts";
@@ -60,24 +59,20 @@ export function routeOf(
     return stored !== undefined && isOwn(stored.source);
   }
 
-  // Not now, because only the receiver checks the values of a webhook's options.
-  let secrets: SecretNames | undefined;
-  const secretNames = (): SecretNames => (secrets ??= secretNamesOf(webhook!));
-  const storedRequest = (message: Message): Request | undefined =>
-    webhook !== undefined && wasRequest(message) ? requestOf(message, secretNames()) : undefined;
   const view = messageView(name, definition.decodeJsonValues, log);
+  const shown = (message: Message): Message =>
+    refusingNotKept(webhook === undefined ? view(message) : withShownHeaders(view(message), webhook));
 
   function bind(given: Handler, receiving?: Receiving): Handler {
     const binding: Binding = {
-      requestOf: storedRequest,
+      wasRequest: (message) => webhook !== undefined && wasRequest(message),
+      listed: webhook ?? {},
       isOwn: receiving?.isOwn,
       keepingOf: receiving?.keepingOf,
       commitsRefusal: choice === "idempotency-key",
       returnsResponse: (definition.keepResults ?? keepResults) !== true,
     };
-    const handler = throughView(given, (message) =>
-      refusingNotKept(isWebhook ? withSecretHeaders(view(message), secretNames()) : view(message)),
-    );
+    const handler = throughView(given, shown);
     return typeof handler === "function"
       ? bindHandler(handler, binding)
       : { handleBatch: bindBatch(handler.handleBatch.bind(handler), binding) };
@@ -89,6 +84,6 @@ export function routeOf(
     format,
     storesWebhooks: isWebhook,
     bind,
-    ignore: ignore && ((message) => ignore(refusingNotKept(view(message)))),
+    ignore: ignore && ((message) => ignore(shown(message))),
   };
 }

@@ -43,6 +43,8 @@ const definitionRules: OptionRules<SenderDefinition> = {
   sign: aFunction,
   faultOfSecret: aFunction,
   signatureHeaders: aListOfTexts,
+  keepHeaders: routeWebhookRules.keepHeaders,
+  signsUrl: aFlag,
   contentType: aText,
   deliveredStatus: aWholeNumber(200, 299),
   repeats: required(aFlag),

@@ -22,7 +22,7 @@ import {
 } from "../util/options/option-rules.ts";
 import { destinationRules } from "../relay/destination-rules.ts";
 import { shapeOf } from "../store/drivers/shapes.ts";
-import { webhookRules } from "../webhooks/webhook-rules.ts";
+import { keptPartsRules, webhookRules } from "../webhooks/webhook-rules.ts";
 import type { ConsumerDefinition } from "./definition.ts";
 import type { MadeDestination, OwnDestination, RouteDestination } from "./destination-definition.ts";
 import { destinationWindow } from "./history-window.ts";
@@ -126,7 +126,8 @@ export const routeRules: OptionRules<AnyRoute> = {
 };
 
 /** The options of a `webhook` that has a receiver of its own. */
-export const ownReceiverRules: OptionRules<Pick<Webhook, "path" | "receiver">> = {
+export const ownReceiverRules: OptionRules<Pick<Webhook, "path" | "receiver" | "keepHeaders" | "keepUrl">> = {
+  ...keptPartsRules,
   path: aText,
   receiver: aFunction,
 };

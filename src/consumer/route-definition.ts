@@ -22,7 +22,7 @@ export type RouteContext<Orm = undefined, Bodies = object> = ContextOfRoute<DbOf
 export interface ContextOfRoute<Db, Effects extends Addressed> extends Omit<HandlerContext<Db>, "outbox"> {
   /** Requests effects for the consumer's destinations. They are sent once the transaction has committed. */
   readonly outbox: RouteOutbox<Effects>;
-  /** The request, if the message came by webhook. Its body has been read. */
+  /** The request, if the message came by webhook. Its body has been read. It has only the parts that the route stores: see `keepHeaders` and `keepUrl`. */
   readonly request?: Request;
 }
 
@@ -58,7 +58,7 @@ export interface Webhook extends WebhookOptions {
   readonly path?: string | undefined;
   /** How to check that a request is genuine. `false`: a proxy in front has checked it. Required, unless you give a sender, `principal` or `receiver`. */
   readonly verify?: VerifyOption | undefined;
-  /** Makes another kind of receiver, such as `(route) => pubsubPush({ ...route, verify })`. Give no other option than `path` then. */
+  /** Makes another kind of receiver, such as `(route) => pubsubPush({ ...route, verify })`. Give no other option than `path`, `keepHeaders` and `keepUrl` then. */
   readonly receiver?: ((route: ForReceiver) => HttpReceiver) | undefined;
 }
 

@@ -1,7 +1,7 @@
 import { secondIdHeader, secondIdOf } from "../message/id-scope.ts";
 import { credentialHeaders, looksSecret, notKept } from "../message/credential-headers.ts";
 import { hasRouteKey } from "../message/keyless.ts";
-import { noRequest, requestHeader } from "../message/stored-webhook.ts";
+import { forgetAsked, noRequest, requestHeader } from "../message/stored-webhook.ts";
 import { historyStatement, type HistoryOutcome } from "../store/history/keep.ts";
 import type { StoredMessage } from "../store/queue/stored-message.ts";
 import type { Statement } from "../store/statement.ts";
@@ -28,10 +28,11 @@ function keptIgnored(item: Item, notSecret: readonly string[] | undefined): Stor
 }
 
 function kept(item: Item, notSecret: readonly string[] | undefined): StoredMessage {
+  if (item.request?.webhook !== undefined) forgetAsked(item.request.webhook);
   const message = storedMessage(item);
   const headers = { ...message.headers };
   const wasRequest = (headers[requestHeader] ?? noRequest) !== noRequest;
-  // A receiver has dropped the credentials of a webhook already, and has left the headers that only look secret.
+  // A receiver has left only the named headers of a request.
   const isSecret = (name: string): boolean =>
     !notSecret?.includes(name) && (wasRequest ? credentialHeaders.includes(name) : looksSecret(name));
   for (const name of Object.keys(headers)) if (isSecret(name.toLowerCase())) headers[name] = notKept;

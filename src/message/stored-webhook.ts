@@ -1,8 +1,10 @@
 // Any worker of the consumer may take a stored webhook, so the message itself carries what is left of its request.
 import { changeMessage, notesOf } from "./create-message.ts";
+import { headerTexts } from "./formats/header-value.ts";
 import { jsonOf } from "./json-document.ts";
-import type { Message, Received } from "./message.ts";
+import { isRejected, type Message, type Received } from "./message.ts";
 import { property, propertyText } from "./property.ts";
+import { cutUrl, theUrl, type CheckedParts, type NamedParts } from "./request-parts.ts";
 
 /** The header in which a stored webhook keeps its request: the method, the URL, and JSON. No sender may set it. */
 export const requestHeader = "inbox-request";
@@ -19,8 +21,12 @@ export interface StoredRequest {
   readonly url: string;
   /** The request's headers that the message lacks. `undefined`: not known. */
   readonly dropped: readonly string[] | undefined;
-  /** The query parameters that `url` lacks, because they are secret. */
+  /** The named ones among them. A format that makes a message's headers from the body leaves those out. */
+  readonly headers: Message["headers"];
+  /** `theUrl` if the URL is not stored. Releases up to 0.13.0 list the parameters that they took for secrets, and refuse `url` if there is any. */
   readonly secretParameters: readonly string[];
+  /** The parts that `url` lacks because `keepUrl` did not list them. */
+  readonly leftOut: readonly string[];
   /** The receiver that stored it. Under any other source, someone has only forwarded the header. `undefined`: not known. */
   readonly source: string | undefined;
   /** See `FormatNotes.sentInOrder`. */
@@ -29,50 +35,73 @@ export interface StoredRequest {
   readonly keepsOrder: boolean;
   /** Whether its sender was told to repeat it. */
   readonly isCopy: boolean;
-  /** Whether a replay has read it. */
+  /** Whether no sender relies on it: a replay has read it, or it came with AS4 or an Idempotency-Key. */
   readonly isReplayed: boolean;
 }
 
-/** The request that has brought a webhook. */
-export interface WebhookRequest {
-  readonly request: Pick<Request, "method" | "url">;
-  readonly headers: readonly (readonly [string, string])[];
+/** The request that has brought a message, with all its parts. It is only in memory. */
+export interface Arrival {
+  readonly method: string;
+  readonly url: string;
+  /** Its headers. */
+  readonly sent: readonly (readonly [string, string])[];
   /** The stored name of its receiver. */
   readonly source: string;
-  readonly secrets: RequestSecrets | undefined;
+  readonly named: NamedParts;
+  readonly checked: CheckedParts;
+  readonly asked: AskedParts;
 }
 
-/** The credentials of a request. They are never stored. */
-export interface RequestSecrets {
-  /** The secret headers that its format has got. */
-  readonly headers: ReadonlyMap<string, string>;
-  /** The names of its secret query parameters. */
-  readonly parameters: readonly string[];
-  /** Its URL without them. */
-  readonly url: string;
-  /** Whether a handler has read a credential. Only a repeat can apply the webhook then. */
-  wereRead: boolean;
+/** The parts that a handler has tried to read, although nothing names them. They are stored, so that a retry can work once the route lists them. */
+export interface AskedParts {
+  readonly headers: string[];
+  hasUrl: boolean;
+  /** Whether it has tried to read a part that may be a credential. That is not stored, so only a delivery has it. */
+  needsSender: boolean;
 }
 
-/** The headers to store with a webhook. It gets one more, whichever way it comes to be stored. */
+/** What a handler sees of a request, besides the headers of its message. */
+export type RequestParts = Pick<
+  StoredRequest,
+  "method" | "url" | "dropped" | "headers" | "secretParameters" | "leftOut"
+>;
+
+/** Returns the named parts of a request that its message lacks. */
+export function namedPartsIn({ headers }: Pick<Message, "headers">, arrival: Arrival): RequestParts {
+  const { method, sent, named } = arrival;
+  const dropped = sent.filter(([name, value]) => headers[name] !== value);
+  return {
+    method,
+    dropped: dropped.map(([name]) => name),
+    headers: Object.fromEntries(dropped.filter(([name]) => named.has(name))),
+    ...(named.keepUrl === undefined
+      ? { url: "http://localhost/", secretParameters: [theUrl], leftOut: [] }
+      : { ...cutUrl(arrival.url, named.keepUrl), secretParameters: [] }),
+  };
+}
+
+/** The headers to store with the message of a request. It gets one more, whichever way it comes to be stored. */
 export function headersToStore(
-  message: Message,
-  { request, headers: sent, source, secrets }: WebhookRequest,
-  isCopy: boolean | undefined,
+  one: Received,
+  arrival: Arrival,
+  flags: { readonly isCopy?: boolean | undefined; readonly isReplayed?: boolean },
 ): Message["headers"] {
-  const { headers } = message;
-  const sentInOrder = notesOf(message)?.sentInOrder;
-  const dropped = sent.flatMap(([name, value]) =>
-    headers[name] === value || name === requestHeader ? [] : [name],
-  );
-  const more = JSON.stringify({
-    source,
-    dropped,
-    secretParameters: secrets?.parameters,
-    sentInOrder,
-    isCopy,
-  });
-  return { ...headers, [requestHeader]: `${request.method} ${secrets?.url ?? request.url} ${more}` };
+  const { source, sent, asked } = arrival;
+  const headers = {
+    ...Object.fromEntries(sent.filter(([name]) => asked.headers.includes(name))),
+    ...one.headers,
+  };
+  const whole = asked.hasUrl && { url: arrival.url, secretParameters: [], leftOut: [] };
+  const { method, url, ...parts } = { ...namedPartsIn({ headers }, arrival), ...whole };
+  const sentInOrder = isRejected(one) ? undefined : notesOf(one)?.sentInOrder;
+  const more = JSON.stringify({ source, ...parts, sentInOrder, ...flags });
+  return { ...headers, [requestHeader]: `${method} ${url} ${more}` };
+}
+
+/** Forgets what a handler has tried to read. If it has caught the error and succeeded, no retry needs those parts. */
+export function forgetAsked({ asked }: Arrival): void {
+  asked.headers.length = 0;
+  asked.hasUrl = false;
 }
 
 /**
@@ -82,8 +111,9 @@ export function headersToStore(
 export function asReplayed(message: Message): Received {
   const request = requestIn(message);
   if (request === undefined) return message;
-  const { method, url, source, dropped, secretParameters } = request;
-  const header = `${method} ${url} ${JSON.stringify({ source, dropped, secretParameters, isReplayed: true })}`;
+  const { method, url, source, dropped, headers, secretParameters, leftOut } = request;
+  const more = { source, dropped, headers, secretParameters, leftOut, isReplayed: true };
+  const header = `${method} ${url} ${JSON.stringify(more)}`;
   return changeMessage(message, { headers: { ...message.headers, [requestHeader]: header } });
 }
 
@@ -106,7 +136,9 @@ export function requestIn({ headers }: Message): StoredRequest | undefined {
     method,
     url,
     dropped: namesIn("dropped"),
+    headers: headerTexts(property(more, "headers")),
     secretParameters: namesIn("secretParameters") ?? [],
+    leftOut: namesIn("leftOut") ?? [],
     source: propertyText(more, "source"),
     sentInOrder: property(more, "sentInOrder") === true,
     keepsOrder: property(more, "keepsOrder") === true,

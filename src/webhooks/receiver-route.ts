@@ -1,9 +1,12 @@
 import type { RouteEngine } from "../inbox/engine.ts";
+import type { KeptParts } from "../message/request-parts.ts";
 import type { WaitingRequests } from "./keep/waiting-requests.ts";
 
 /** What a route gives to its receiver. */
 export interface ReceiverRoute {
   readonly engine: RouteEngine;
+  /** The parts of a request that the route lists. */
+  readonly listed?: KeptParts;
   /** The receiver calls this once, with what the route needs to apply the requests that were stored. */
   attach(stored: WaitingRequests): void;
 }

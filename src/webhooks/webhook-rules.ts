@@ -1,4 +1,5 @@
 import { invalidOption } from "../errors.ts";
+import { loginHeaders, type KeptParts, type KeptUrl } from "../message/request-parts.ts";
 import { schemes } from "../message/senders/older-names.ts";
 import {
   aFlag,
@@ -41,6 +42,21 @@ function checkVerify(value: unknown, field: string): void {
   checkOptions(`${field}.`, value as SchemeOptions, schemeRules);
 }
 
+function checkKeptHeaders(names: unknown, field: string): void {
+  aListOfTexts(names, field);
+  const login = (names as readonly string[]).find((name) => loginHeaders.includes(name.toLowerCase()));
+  if (login !== undefined)
+    throw invalidOption(
+      `${field} cannot have ${login}, which is never stored. Read it in verify or principal.`,
+    );
+}
+
+/** The rules of the options that name parts of a request. */
+export const keptPartsRules: OptionRules<KeptParts> = {
+  keepHeaders: checkKeptHeaders,
+  keepUrl: anObjectWith<KeptUrl>({ path: required(aFlag), query: required(aListOfTexts) }),
+};
+
 /** The rules of the options that a route's `webhook` passes on to its receiver. */
 export const webhookRules: OptionRules<WebhookOptions> = {
   verify: Object.assign(checkVerify, { rules: schemeRules }),
@@ -51,7 +67,6 @@ export const webhookRules: OptionRules<WebhookOptions> = {
   maxBodyBytes: aWholeNumber(1, 1_073_741_824),
   bodyTimeoutMs: aWholeNumber(1, dayMs),
   maxAnswerBytes: aWholeNumber(0, 67_108_864),
-  secretHeaders: aListOfTexts,
-  notSecret: aListOfTexts,
+  ...keptPartsRules,
   as4: anObjectWith<As4Answers>({ domain: aText, sign: aFunction }),
 };

@@ -9,7 +9,7 @@ import { books, message, quietly, shop } from "./support.ts";
 import { resultOf } from "../support/failed-call.ts";
 
 const format = formats.json({ producer: "shop", idPath: "/id" });
-const webhook = { keepFailed: true, verify: false } as const;
+const webhook = { keepFailed: true, verify: false, keepHeaders: ["x-id"] } as const;
 const post = (json: object): Request =>
   new Request("http://localhost/webhooks/payments", { method: "POST", body: JSON.stringify(json) });
 const ids = (prefix: string, length: number): string[] => Array.from({ length }, (_, i) => `${prefix}${i}`);

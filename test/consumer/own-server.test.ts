@@ -4,8 +4,6 @@ import { connect } from "node:net";
 import { test, type TestContext } from "node:test";
 import { defineConsumer, formats, type RouteDefinition } from "../../src/index.ts";
 import { pubsubPush } from "../../src/brokers/pubsub/push.ts";
-import { findSecrets, secretNamesOf } from "../../src/webhooks/keep/request-secrets.ts";
-import { ServedRequest } from "../../src/webhooks/read/served-request.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { books, shop } from "./support.ts";
 
@@ -28,13 +26,13 @@ async function serve(t: TestContext, bank: RouteDefinition) {
   return { url, post, begin, bookings };
 }
 
-test("verify, principal and the handler get one real Request, also through a copy of their argument", async (t) => {
+test("verify, principal and the handler of a question get one real Request, also through a copy of their argument", async (t) => {
   const seen: Request[] = [];
   let called = "";
   const { url, post } = await serve(t, {
     format,
     webhook: {
-      keepFailed: true,
+      keepFailed: false,
       verify(arrived) {
         called = arrived.url;
         seen.push({ ...arrived }.request);
@@ -106,13 +104,4 @@ test("a body that is too large, too slow or cut off is refused, and uses up no i
   assert.deepEqual(await bookings(), []);
   assert.equal((await post("1")).status, 204);
   assert.equal((await bookings()).length, 1);
-});
-
-test("making the Request for a handler does not count as reading its credentials", () => {
-  const request = new ServedRequest({ url: "/bank", rawHeaders: ["Authorization", "Basic x"] } as never);
-  const secrets = findSecrets(request, [...request.headers], secretNamesOf({}))!;
-  assert.equal(request.web.url, "http://localhost/bank");
-  assert.equal(secrets.wereRead, false);
-  assert.equal(request.web.headers.get("authorization"), "Basic x");
-  assert.equal(secrets.wereRead, true);
 });

@@ -133,7 +133,13 @@ async function storeWebhook(scene: Scene): Promise<void> {
   await payments(scene).fetch(post(event));
 }
 
-const keepsFailed = () => ({ webhook: { verify: false, keepFailed: true } });
+const webhook = {
+  verify: false,
+  keepFailed: true,
+  keepHeaders: ["x-shop"],
+  keepUrl: { path: true, query: ["v"] },
+} as const;
+const keepsFailed = () => ({ webhook });
 
 const ways: Record<string, Way> = {
   broker: {
@@ -162,12 +168,12 @@ const ways: Record<string, Way> = {
   webhook: { request: "the original", bring: (scene) => payments(scene).fetch(post(event)) },
   "webhook with lanes and shared transactions": {
     request: "the original",
-    route: () => ({ webhook: { keepFailed: true, verify: false }, lanes: 2, transactions: "shared" }),
+    route: () => ({ webhook, lanes: 2, transactions: "shared" }),
     bring: (scene) => payments(scene).fetch(post(event)),
   },
   "list of events": {
     request: "the original",
-    route: () => ({ webhook: { keepFailed: true, verify: false }, format: listOfEvents }),
+    route: () => ({ webhook, format: listOfEvents }),
     bring: (scene) => payments(scene).fetch(post([event, { ...event, id: "other", account: "bob" }])),
   },
   "stored webhook, by runDue": {
@@ -285,7 +291,7 @@ for (const [name, way] of Object.entries(ways))
         got.push({ producer, id, type, key, tenant, request: describeRequest(context) });
         return act(deed, context);
       }
-      const declared = way.route?.(broker) ?? { webhook: { keepFailed: true, verify: false } };
+      const declared = way.route?.(broker) ?? { webhook };
       const consumer = defineConsumer({
         name: `shop-${at}`,
         pool: (url) => new pg.Pool({ connectionString: url }),

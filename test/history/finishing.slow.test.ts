@@ -20,7 +20,13 @@ const counted = ({ skipped: _, ...counts }: ReplayCounts) =>
 for (const policy of [correction, rebuild])
   test(`a webhook that fails in a replay goes to quarantine, keeps its key's order, and counts once: ${policy.kind}`, async (t) => {
     const { open, admin, retryAll, bookings, store } = await releases(t);
-    const routes = { orders: { history: "7d", webhook: stripe({ secret }), handler() {} } };
+    const routes = {
+      orders: {
+        history: "7d",
+        webhook: stripe({ secret, keepUrl: { path: true, query: [] } }),
+        handler() {},
+      },
+    };
     const consumer = open(routes, { retry: { delayMs: 1 } });
     const service = await consumer.start(quietly);
     const now = Math.floor(Date.now() / 1000);

@@ -47,7 +47,8 @@ test("an ignored event that is applied under its second id leaves no row under t
   for (const app of ["A1", "A2"]) await send(app, app);
   assert.deepEqual(await rows(), ["Ev1 ignored", "Ev1 applied", "Ev1:A2 applied"]);
   const [found] = await admin.explain({ id: "Ev1:A2" });
-  assert.equal(found?.history?.[0]?.body?.headers["x-slack-signature"], "***");
+  assert.equal(found?.history?.[0]?.body?.headers["inbox-request"], "***");
+  assert.ok(!("x-slack-signature" in found.history[0].body.headers));
 });
 
 test("erasing one of the events that share an id leaves the others, and keeps later ones", async (t) => {

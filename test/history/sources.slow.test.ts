@@ -32,8 +32,7 @@ const events = all.length + 2 * lists.length;
 
 function seen(message: Message): string {
   const { producer, id, key, type, time, headers } = message;
-  const { "inbox-request": _, ...own } = headers;
-  return JSON.stringify([producer, id, key, type, time, own, message.text()]);
+  return JSON.stringify([producer, id, key, type, time, headers, message.text()]);
 }
 
 test("a correction from the history gets every event of each sender as its handler did, once", async (t) => {
@@ -45,7 +44,7 @@ test("a correction from the history gets every event of each sender as its handl
   const again: string[] = [];
   for (const name of [...names, ...names]) {
     function handler(message: Message, context: object): void {
-      assert.match((context as RouteContext).request!.url, /\/webhooks\//);
+      assert.equal((context as RouteContext).request!.method, "POST");
       again.push(seen(message));
     }
     assert.equal((await replayed(consumer, { route: name, policy: correction, handler })).warned, "");

@@ -226,16 +226,6 @@ test("another payload under the id of a copy is a conflict, and the copy stays",
   );
 });
 
-test("a handler that reads a secret header is applied by the repeat, although the worker has tried the copy", async (t) => {
-  const { state, status, bookings, work } = await hook(t);
-  const request = () =>
-    signed(cases.stripe, { ...cases.stripe.request([1], ""), headers: { authorization: "Basic 1" } });
-  await status(request());
-  state.trouble = (context) => void context.request!.headers.get("authorization");
-  await work();
-  assert.deepEqual([await bookings(), await status(request()), await bookings()], [[], 204, ["evt_1"]]);
-});
-
 test("a pause with nothing to apply the webhook keeps its 503, and stores it too", async (t) => {
   const { state, status, admin, consumer, bookings, runDue } = await hook(t);
   state.trouble = undefined;
@@ -278,7 +268,7 @@ test("a copy is encrypted, and erasing reaches it", async (t) => {
   const key = randomBytes(32);
   const payloadKeys = { current: () => ({ id: "k", key }), byId: () => key };
   const { state, status, admin, pool, bookings, work } = await hook(t, {}, { payloadKeys });
-  state.trouble = ({ request }) => assert.fail(`genuine ${request?.url}`);
+  state.trouble = ({ request }) => assert.fail(`genuine ${request?.method}`);
   await status();
   const stored = async () =>
     (

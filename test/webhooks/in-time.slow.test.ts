@@ -10,7 +10,12 @@ import { gate, until } from "../support/wait.ts";
 import { record, testReceiver } from "./support.ts";
 import { scheduledCall } from "../support/scheduled-call.ts";
 
-const github = { identity: "github", verify: false, storeAfterMs: 100 } as const;
+const github = {
+  identity: "github",
+  verify: false,
+  storeAfterMs: 100,
+  keepUrl: { path: false, query: ["n"] },
+} as const;
 
 const post = async (receiver: HttpReceiver, id: string, repository = 1): Promise<number> => {
   const body = JSON.stringify({

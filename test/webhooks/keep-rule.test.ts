@@ -27,8 +27,6 @@ const rows: Row[] = [
     [route, ["paused", "broken"], [holds, holds, holdsWithError]],
     [route, ["unreadable"], ["stored, accepted"]],
     [route, ["refused"], ["stored, error"]],
-    [route, own, ["stored, error"], { needsSender: true }],
-    [route, ["outside", "broken"], [holdsWithError], { needsSender: true }],
     [route, all, ["nothing, error"], { isQuestion: true }],
   ]),
   ["a sender that repeats", own, ["stored, error"]],

@@ -203,7 +203,10 @@ test("a webhook from quarantine has its request, and a header that was dropped t
   const handler: RequestHandler = (_, { request }) => {
     if (requests.push(request) === 1) throw new PermanentError("not now");
   };
-  const receiver = testReceiver({ inboxWith }, { ...stripe, handler, secretHeaders: ["X-Token"] });
+  const receiver = testReceiver(
+    { inboxWith },
+    { ...stripe, handler, keepHeaders: ["X-Shop"], keepUrl: { path: true, query: ["a"] } },
+  );
   await post(receiver, "paid", { authorization: "s3cret", "x-token": "s3cret", "x-shop": "7" });
   assert.doesNotMatch(JSON.stringify((await pool.query("select headers from waiting")).rows), /s3cret/);
   await createAdmin({ store }).decideMany(

@@ -48,7 +48,11 @@ test("a retry never sees an invented URL", async (t) => {
     if (seen.push(context.request.url) === 1) throw new Error("not now");
     return record(message, context);
   };
-  const { receiver, inbox, send, effects, quarantined } = await httpCase(t, { ...github, handler });
+  const { receiver, inbox, send, effects, quarantined } = await httpCase(t, {
+    ...github,
+    handler,
+    keepUrl: { path: true, query: ["a"] },
+  });
   await send({
     ...push,
     path: "/first?a=1",

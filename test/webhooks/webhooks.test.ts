@@ -197,7 +197,7 @@ test("credentials in headers stay out of messages and quarantine", async (t) => 
   const { send } = await httpCase(t, {
     identity: "standard-webhooks",
     verify: () => true,
-    secretHeaders: ["X-Our-Token"],
+    keepHeaders: ["X-Other"],
     handler: ({ headers }) => {
       seen = headers;
     },
@@ -210,10 +210,7 @@ test("credentials in headers stay out of messages and quarantine", async (t) => 
     "x-other": "z",
   };
   assert.equal((await send({ headers, body: "{}" })).status, 204);
-  assert.deepEqual(
-    [seen["authorization"], seen["cookie"], seen["x-our-token"], seen["x-other"]],
-    [undefined, undefined, undefined, "z"],
-  );
+  assert.deepEqual({ ...seen }, { "webhook-id": "1", "x-other": "z" });
 });
 
 test("a verifier that fails is asked again later, and its words are not passed on", async (t) => {
@@ -325,7 +322,7 @@ test("options that would be unsafe or wrong are refused by the start at the late
     [{ verify: { scheme: "stripe", secret: "x", toleranceMs: -1 } }, /toleranceMs/],
     [{ verify: "whsec_!" }, /webhook\.verify must be/],
     [{ verify: false, settledStatus: 400 }, /settledStatus must be/],
-    [{ verify: false, secretHeaders: "x-token" }, /secretHeaders must be a list/],
+    [{ verify: false, keepHeaders: "x-token" }, /keepHeaders must be a list/],
     [{ verify: false, path: "hooks" }, /path such as/],
     [{ verify: false, path: "/health" }, /other than "\/health"/],
     [{ verify: false, maxBodyBytes: 0 }, /maxBodyBytes must be/],

@@ -22,6 +22,10 @@ export function pushFormat(format: Format, unwrapped: boolean): Format {
     name: "pubsub",
     // Attributes are not headers that a proxy repeats, and the receiver would refuse an id with a comma forever.
     identityHeaders: undefined,
+    // The attributes of an unwrapped message look like the headers of any proxy, so its route must list the others.
+    readsHeaders: unwrapped
+      ? [/^(?:x-goog-pubsub-|googclient_)/, ...(format.identityHeaders ?? []), ...(format.readsHeaders ?? [])]
+      : undefined,
     read(request, maxMessages) {
       const delivery = open(request);
       return delivery ? from(delivery, format.read(delivery, maxMessages)) : malformed(request, notWrapped);

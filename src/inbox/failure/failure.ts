@@ -39,9 +39,6 @@ export class Refused extends InboxError {
 /** Whether a handler has returned or thrown such a response. */
 export const isRefusal = (error: unknown): error is Refused => error instanceof Refused;
 
-/** The error of reading a secret that a stored webhook lacks. It does not mean that the handler is broken. */
-export class SecretNotStored extends Error {}
-
 /** The database answers, but has refused an entry in quarantine together with its dead letter. */
 export class LetterRefused extends Error {
   constructor(cause: unknown) {

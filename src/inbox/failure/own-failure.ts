@@ -12,7 +12,7 @@ import type { LaneContext } from "../lane-context.ts";
 import type { Facts, Setback } from "../path/steps.ts";
 import type { Keeper } from "../worker/keeper.ts";
 import { asError, type ErrorKind } from "./classify-error.ts";
-import { causeOf, Refused, SecretNotStored, type Failure } from "./failure.ts";
+import { causeOf, Refused, type Failure } from "./failure.ts";
 
 type Alone = Extract<Setback, { readonly errorKind: ErrorKind }>;
 
@@ -75,8 +75,7 @@ function failureOf(thrown: unknown, kind: ErrorKind): Failure {
   const refuses =
     thrown instanceof Response && thrown.url === "" && thrown.status > 299 && thrown.status < 500;
   const error = refuses ? new Refused(thrown) : asError(thrown);
-  const isProvenOwn = thrown instanceof SecretNotStored;
-  return { error, code, counts, isProvenOwn, permanent: kind === "permanent", afterMs: undefined };
+  return { error, code, counts, permanent: kind === "permanent", afterMs: undefined };
 }
 
 /** Asks the breaker whether the handler is broken, in any process. */

@@ -1,6 +1,6 @@
 import { addNotes, notesOf } from "../../message/create-message.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
-import type { WebhookRequest } from "../../message/stored-webhook.ts";
+import type { Arrival } from "../../message/stored-webhook.ts";
 import type { Unapplied } from "../../store/queue/unapplied.ts";
 import type { Processed } from "../../message/outcome.ts";
 import type { Failure } from "../failure/failure.ts";
@@ -22,8 +22,9 @@ export interface WebhookLine {
  */
 export class RequestState {
   // The receiver sets these before `process`.
-  /** Set for a webhook, but not for AS4 or a request with an Idempotency-Key. */
-  webhook: WebhookRequest | undefined;
+  arrival: Arrival | undefined;
+  /** The same for a webhook, but not set for AS4 or a request with an Idempotency-Key. */
+  webhook: Arrival | undefined;
   /** The `Exchange` for its bound handler. The inbox does not read it. */
   exchange: object | undefined;
   line: WebhookLine | undefined;
@@ -63,6 +64,6 @@ export function ensureRequestState(one: Received): RequestState {
 /** Whether a message is a webhook that has come straight from its receiver. */
 export const isWebhook = (one: Received): one is Message => requestStateOf(one)?.webhook !== undefined;
 
-/** Whether the handler of a webhook has read a credential, so that only a delivery can apply it. */
-export const needsSender = (one: Received): boolean =>
-  requestStateOf(one)?.webhook?.secrets?.wereRead === true;
+/** Whether a handler gets the whole request of its message, because no worker will retry that. */
+export const showsWholeRequest = ({ webhook, isQuestion }: RequestState): boolean =>
+  webhook === undefined || isQuestion;

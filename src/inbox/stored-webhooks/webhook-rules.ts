@@ -43,7 +43,7 @@ export const mayHaveBeenRequest = (message: Message): boolean =>
 export function headersOf({ message, source, request, isAmongWebhooks }: Item): Message["headers"] {
   const headers =
     request?.webhook?.source === source
-      ? headersToStore(message, request.webhook, request.unapplied?.isCopy)
+      ? headersToStore(message, request.webhook, { isCopy: request.unapplied?.isCopy })
       : message.headers;
   const isNew = isAmongWebhooks && notesOf(message)?.taken === undefined;
   return isNew ? { [requestHeader]: noRequest, ...headers } : headers;

@@ -117,7 +117,9 @@ function traceOf(headers: Headers): Context {
     keys: Object.keys,
     get(_, name) {
       const names = places.map((prefix) => lower.get(prefix + name.toLowerCase()));
-      return headers[names.find((one) => one !== undefined) ?? lower.get(name) ?? name];
+      // Only a listed header, because a webhook throws for one that is not stored.
+      const found = names.find((one) => one !== undefined) ?? lower.get(name.toLowerCase());
+      return found === undefined ? undefined : headers[found];
     },
   });
 }

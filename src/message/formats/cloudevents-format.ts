@@ -31,6 +31,7 @@ export function cloudevents(options: PartOptions = {}): Format {
   return withParts(options, {
     name: "cloudevents",
     identityHeaders: ["ce-id", "ce-source"],
+    readsHeaders: [/^(?:ce[-_]|cloudevents_)/],
     read(delivery, maxMessages) {
       const mode = contentMode(delivery);
       if (mode === "undeclared")

@@ -38,6 +38,7 @@ export function debeziumOutbox(options: DebeziumOutboxOptions = {}): Format {
   };
   return withParts(options, {
     name: "debezium-outbox",
+    readsHeaders: [idHeader, "eventType"],
     lacksProducer: options.producer === undefined,
     read(delivery) {
       if (isHeartbeat(delivery)) return ignored("a Debezium heartbeat");

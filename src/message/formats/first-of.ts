@@ -16,6 +16,7 @@ export function firstOf(...given: readonly Format[]): Format {
   return {
     name: `first of ${formats.map((format) => format.name).join(", ")}`,
     identityHeaders: formats.flatMap((format) => format.identityHeaders ?? []),
+    readsHeaders: formats.flatMap((format) => format.readsHeaders ?? []),
     idTokens: first.idTokens,
     producer: first.producer,
     ...(formats.some(({ findsTenant }) => findsTenant) && { findsTenant: true }),

@@ -73,6 +73,8 @@ export interface Format {
   readonly fingerprint?: FingerprintOptions | undefined;
   /** The headers that hold the identity. An HTTP request that repeats one of them is refused. */
   readonly identityHeaders?: readonly string[] | undefined;
+  /** The other headers that it reads. A route stores them with a webhook. A pattern gets the name in lower case. */
+  readonly readsHeaders?: readonly (string | RegExp)[] | undefined;
   /** The option `producer` that it was made with, if any. */
   readonly producer?: string | ((channel: string) => string | undefined) | undefined;
   /** Whether the sender gives an event another identity for each endpoint, so that two webhooks never get the same one. */

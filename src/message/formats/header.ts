@@ -40,6 +40,7 @@ export function header(options: HeaderOptions): Format {
     lacksProducer: options.producer === undefined,
     settings: JSON.stringify([options.producer, idRule, options.tenantFrom ?? tenantHeader]),
     identityHeaders: [idHeader],
+    readsHeaders: ["ce-partitionkey"],
     read(delivery) {
       const producer = producerOf(delivery.channel);
       const id = findId(delivery.headers, idHeader, idRule);

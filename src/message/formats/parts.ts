@@ -114,6 +114,10 @@ export function withParts(
   return {
     ...mapFormat(format, place),
     settings: format.settings ?? ((tenant ?? time) && JSON.stringify([tenant?.name, time?.name])),
+    readsHeaders: [
+      ...(format.readsHeaders ?? []),
+      ...[type, key, tenant, time].flatMap((one) => one?.header ?? []),
+    ],
     ...(tenant && { findsTenant: true }),
     ...(key && { findsKey: true }),
     ...(type && {

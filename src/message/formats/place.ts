@@ -27,6 +27,8 @@ export interface Place {
   readonly name: string;
   /** The name for errors. */
   readonly quoted: string;
+  /** The name of the header, if it is one. */
+  readonly header?: string;
   text(content: Content): string | undefined | Fault;
   /** The time as it is written. `undefined` if it is missing or empty, and `""` if it is ambiguous. */
   time(content: Content): string | undefined;
@@ -65,6 +67,7 @@ export function headerPlace(name: string, option: string): Place {
   return {
     name: `the header ${name}`,
     quoted: `the header ${showValue(name)}`,
+    header: name,
     text,
     time(content) {
       // AMQP headers can be numbers, which the message has as text.

@@ -81,6 +81,10 @@ export interface SenderDefinition<Needs extends string = never> {
   faultOfSecret?(secret: string): string | undefined;
   /** The headers that `verify` reads. A request that repeats one of them gets 400. */
   readonly signatureHeaders?: readonly string[] | undefined;
+  /** The headers that the vendor documents, apart from signatures and credentials. Its routes store them, and their handlers can read them. */
+  readonly keepHeaders?: readonly string[] | undefined;
+  /** Set it if `verify` reads the URL only because the signature covers it. Otherwise a URL that it has read counts as a credential. */
+  readonly signsUrl?: boolean | undefined;
   /** What the sender posts. The test kit encodes its `json` that way. Default `application/json`. */
   readonly contentType?: "application/json" | "application/x-www-form-urlencoded" | undefined;
   /** The only status that the sender counts as delivered. Default: any 2xx. */

@@ -78,6 +78,7 @@ export const sendgrid: SenderDefinition = {
   faultOfSecret: (secret) =>
     publicKeyOf(secret) ? undefined : "must be the verification key of the Event Webhook",
   signatureHeaders: [signatureHeader, timeHeader],
+  keepHeaders: [timeHeader],
   repeats: true,
   timeoutMs: 10_000,
 };

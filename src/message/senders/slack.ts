@@ -47,6 +47,7 @@ export const slack: SenderDefinition = {
     },
   }),
   signatureHeaders: ["x-slack-signature", "x-slack-request-timestamp"],
+  keepHeaders: ["x-slack-request-timestamp", "x-slack-retry-num", "x-slack-retry-reason"],
   deliveredStatus: 200,
   // It gives up after four tries in about six minutes, before a failing event would reach quarantine.
   repeats: false,

@@ -43,6 +43,7 @@ export const standardWebhooks: SenderDefinition = {
     `${family}-timestamp`,
     `${family}-signature`,
   ]),
+  keepHeaders: ["webhook-id", "webhook-timestamp", "svix-id", "svix-timestamp"],
   repeats: true,
   // The standard recommends 15 seconds or more, but not every sender follows it.
   timeoutMs: 10_000,

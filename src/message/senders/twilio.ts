@@ -120,6 +120,8 @@ export const twilio: SenderDefinition = {
     },
   }),
   signatureHeaders: ["x-twilio-signature"],
+  keepHeaders: ["i-twilio-idempotency-token"],
+  signsUrl: true,
   contentType: "application/x-www-form-urlencoded",
   // With any other status, Twilio expects TwiML.
   deliveredStatus: 204,

@@ -58,6 +58,7 @@ interface ResponseRow extends BodyRow {
 
 /** Stands among the headers, as in HTTP/2, so that all of a response is encrypted at once. */
 const requestHeader = ":request";
+const hashHeader = ":request-hash";
 
 async function valuesOf(
   { sealer }: StoreFacts,
@@ -66,7 +67,10 @@ async function valuesOf(
   { request, status, headers, body }: Answer,
 ): Promise<readonly unknown[]> {
   const payload = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
-  const all = { [requestHeader]: request, ...headers };
+  // Release 0.13.0 would take the hash for another request, and tell its caller to use a new key. On null it fails with 503 instead.
+  const line =
+    request === "" ? { [requestHeader]: "" } : { [requestHeader]: null as never, [hashHeader]: request };
+  const all = { ...line, ...headers };
   const stored = await sealer.seal({ consumer, digest }, { payload, headers: all });
   return [digest, consumer, status, stored.headers, stored.payload, stored.keyId];
 }
@@ -96,7 +100,7 @@ export async function findResponse(store: StoreCore, digest: string): Promise<An
   const [row] = await query<ResponseRow>(store, findSql, [digest]);
   if (row === undefined) return undefined;
   const body = await store.sealer.open({ consumer: row.consumer, digest }, storedBody(row));
-  const { [requestHeader]: request = "", ...headers } = body.headers;
+  const { [requestHeader]: line = "", [hashHeader]: request = line, ...headers } = body.headers;
   return { request, status: row.status, headers, body: body.payload ?? new Uint8Array() };
 }
 

@@ -52,6 +52,9 @@ export function isSlip(name: string, meant: string): boolean {
 function advice(name: string, known: object): string {
   const place = Object.hasOwn(known, "tenantFrom") ? tenantPlaces.get(name) : undefined;
   if (place !== undefined) return `Did you mean tenantFrom: { ${place} }? ${changesIds}`;
+  // The nearest name means the opposite, and would store the secrets.
+  if (Object.hasOwn(known, "keepHeaders") && /^(?:secretHeaders|notSecret)$/.test(name))
+    return "Remove it. A route stores no header or parameter unless it is named. List those that your handler reads in keepHeaders and keepUrl, and no secret.";
   const { nearest, edits } = nearestName(name, known);
   const longer = Object.keys(known).find((one) => one.toLowerCase().includes(name.toLowerCase()));
   if (edits > 2 && longer !== undefined) return `Did you mean ${longer}?`;

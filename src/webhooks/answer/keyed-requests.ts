@@ -2,8 +2,7 @@ import { hash } from "node:crypto";
 import type { Answer, RequestMark } from "../../inbox/calls/answers.ts";
 import type { Message } from "../../message/message.ts";
 import { countTurnedAway } from "../count-requests.ts";
-import type { ReceiverSettings, VerifiedRequest } from "../http-options.ts";
-import { splitUrl } from "../keep/request-secrets.ts";
+import type { VerifiedRequest } from "../http-options.ts";
 import { processKeeping } from "./keep-answer.ts";
 import { outcomeResponse } from "./outcome-response.ts";
 import { problemResponse } from "./problem.ts";
@@ -22,9 +21,9 @@ export class KeyedRequests {
   readonly #running = new Map<string, RequestMark>();
 
   async answer(message: Message, verified: VerifiedRequest): Promise<Response> {
-    const { request, options, settings } = verified;
+    const { request, options } = verified;
     const { pathname, search } = new URL(request.url);
-    const requestLine = storedLine(`${request.method} ${pathname}${search}`, settings);
+    const requestLine = `${request.method} ${pathname}${search}`;
     const mark = options.engine.answers.markOf(message, requestLine);
     const other = this.#running.get(mark.digest);
     if (other !== undefined) return other.body === mark.body ? inUse() : reused();
@@ -42,8 +41,14 @@ async function answerFirst(
   verified: VerifiedRequest,
   { requestLine, mark }: { readonly requestLine: string; readonly mark: RequestMark },
 ): Promise<Response> {
-  const fallback = async (): Promise<Answer> => emptyAnswer(requestLine);
-  const { processed, answer } = await processKeeping(message, verified, { requestLine, mark, fallback });
+  // Any part of the URL may be a credential.
+  const hashed = hash("sha256", requestLine);
+  const fallback = async (): Promise<Answer> => emptyAnswer(hashed);
+  const { processed, answer } = await processKeeping(message, verified, {
+    requestLine: hashed,
+    mark,
+    fallback,
+  });
   await countTurnedAway(verified.options.engine, [message], [processed]);
   if (answer !== undefined) return responseOf(answer);
   const { answers } = verified.options.engine;
@@ -57,8 +62,8 @@ async function answerFirst(
     case "stored": {
       const stored = await answers.find(message);
       if (stored === undefined) return outcomeResponse(processed);
-      // The same body for another URL or method is another operation.
-      if (storedLine(stored.request, verified.settings) !== requestLine) return reused();
+      // The same body for another URL or method is another operation. Earlier releases have stored the line itself.
+      if (stored.request !== hashed && stored.request !== requestLine) return reused();
       return responseOf(stored, { "idempotent-replayed": "true" });
     }
     case "applied":
@@ -69,10 +74,6 @@ async function answerFirst(
       return (await refusalResponse([message], [processed], verified)) ?? outcomeResponse(processed);
   }
 }
-
-/** A line with a credential is stored as its hash. Earlier releases have stored it whole. */
-const storedLine = (line: string, { secretNames }: ReceiverSettings): string =>
-  splitUrl(line, secretNames).parameters.length === 0 ? line : hash("sha256", line);
 
 const reused = (): Response =>
   problemResponse({

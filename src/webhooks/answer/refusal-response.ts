@@ -1,6 +1,6 @@
 import { hasCode, ignore } from "../../errors.ts";
 import { isRefusal } from "../../inbox/failure/failure.ts";
-import { needsSender } from "../../inbox/stored-webhooks/request-state.ts";
+import { requestStateOf } from "../../inbox/stored-webhooks/request-state.ts";
 import { isRejected, type Received } from "../../message/message.ts";
 import type { Processed } from "../../message/outcome.ts";
 import type { VerifiedRequest } from "../http-options.ts";
@@ -10,7 +10,7 @@ import { responseOf, storedResponse } from "./stored-response.ts";
 
 /**
  * Returns the response to a request whose sender must not get a 2xx, although its messages may be stored or in quarantine. That is so if
- * a handler has refused one, now or at an earlier delivery, or has failed after it has read a credential. Otherwise `undefined`.
+ * a handler has refused one, now or at an earlier delivery, or has tried to read a part of the request that only a delivery has. Otherwise `undefined`.
  */
 export async function refusalResponse(
   messages: readonly Received[],
@@ -45,7 +45,7 @@ async function refusalOf(
       refusedWith(response.status),
     );
   }
-  if (remembers && needsSender(one) && (settle === "retry" || isExhausted))
+  if (remembers && requestStateOf(one)?.webhook?.asked.needsSender === true)
     await engine.answers.noteRefusal(one, 500).catch(ignore);
   if (settle === "retry" || (waitsFor === "worker" && !engine.answers.storesRepeats)) return undefined;
   // An earlier release, or your own code, has stored it.

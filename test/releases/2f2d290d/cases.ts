@@ -29,7 +29,7 @@ export const since2f2d290d: Readonly<Record<string, (shop: Shop) => Promise<void
   async "an ignored copy and a failed webhook, which have left their ids free"(shop) {
     const [ignored] = await shop.admin.explain({ consumer: "kiosk", id: "evt_ignored" });
     assert.ok(ignored?.ignoredAt instanceof Date);
-    await using open = openKiosk(shop);
+    await using open = openKiosk(shop, shop.book("kiosk"));
     for (const id of ["evt_ignored", "evt_failed", "evt_ignored", "evt_failed"])
       assert.equal((await open.kiosk.route("stripe").fetch(requests.stripe(id))).status, 204);
     assert.deepEqual(await shop.booked("kiosk"), [...applied, "evt_ignored", "evt_failed"]);

@@ -1,4 +1,5 @@
 // One instance of a serverless function: it has no worker and no running relay, and does nothing between requests.
+import { AsyncLocalStorage } from "node:async_hooks";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import pg from "pg";
@@ -8,7 +9,7 @@ import { defineConsumer, PermanentError, sent } from "../../../src/index.ts";
 const [url = "", schema = "", secret = ""] = process.argv.slice(2);
 const pool = new pg.Pool({ connectionString: url, options: `-c search_path=${schema}`, max: 5 });
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
-const received = new WeakSet<Request>();
+const inRequest = new AsyncLocalStorage<true>();
 
 const billing = defineConsumer({
   name: "billing",
@@ -21,9 +22,9 @@ const billing = defineConsumer({
     stripe: {
       format: "stripe",
       webhook: { verify: { scheme: "stripe", secret } },
-      async handler(message, { tx, outbox, request }) {
+      async handler(message, { tx, outbox }) {
         const { n } = message.json() as { n: number };
-        const isStored = !received.has(request!);
+        const isStored = inRequest.getStore() === undefined;
         // It goes to quarantine, so only a scheduled call can apply it.
         if (!isStored && n % 2 === 0) throw new PermanentError("This payment needs an operator.");
         await tx.query("insert into applied (message_id) values ($1)", [message.id]);
@@ -43,8 +44,7 @@ const billing = defineConsumer({
 });
 
 async function answer(request: Request): Promise<Response> {
-  received.add(request);
-  if (request.method === "POST") return billing.route("stripe").fetch(request);
+  if (request.method === "POST") return inRequest.run(true, () => billing.route("stripe").fetch(request));
   return billing.runDue({ timeLimitMs: 10_000, everyMs: 1_000 }).then(
     (report) => Response.json(report),
     () => new Response(null, { status: 500 }),

@@ -22,7 +22,7 @@ export interface Setup {
   readonly storesWebhooks: boolean;
   /** Whether the route has `keepFailed: false`. Only with the webhooks `function` and `vendor`, which otherwise have `true`. */
   readonly keepsNothing?: boolean;
-  /** Whether the handler reads a header that only looks secret, and that `notSecret` lists. Only with the webhook `vendor`. */
+  /** Whether the handler reads a header that `keepHeaders` lists. Only with the webhook `vendor`. */
   readonly readsPageToken?: boolean;
   /** Whether the format's `producer` is a function. */
   readonly producerFunction?: boolean;

@@ -112,17 +112,17 @@ export const features = {
         return { format: formatWith(() => "bank") };
       },
       needs: ["keep-failed"],
-      excludes: apart("it needs another way in", "type-from-topic", "keyless-parallel", "not-secret"),
+      excludes: apart("it needs another way in", "type-from-topic", "keyless-parallel", "kept-parts"),
       since: "0.13.0",
       ownCases: ["repair,history"],
     },
   },
   secrets: {
     "usual-secrets": {},
-    "not-secret": {
+    "kept-parts": {
       needs: ["stripe"],
       excludes: apart("it needs another way in", "type-from-topic", "keyless-parallel"),
-      since: "0.13.0",
+      since: "0.14.0",
       ownCases: ["history,broken-release"],
     },
     redact: {

@@ -1,4 +1,5 @@
 // The ways in. Each carries a letter as the field `letter` of its own kind of payload.
+import { AsyncLocalStorage } from "node:async_hooks";
 import { createHmac } from "node:crypto";
 import {
   formats,
@@ -31,8 +32,10 @@ export const path = "/webhooks/orders";
 const secret = "whsec_a-test-secret";
 /** Each request has it in a header and in its URL. */
 export const credential = "a-senders-credential";
-/** Each request has this header, which only looks secret. Its value is the letter's id. */
+/** Each request has this header, which a route stores only if it lists it. Its value is the letter's id. */
 export const pageHeader = "page-token";
+/** The delivery whose request a handler runs in. A worker has none. */
+export const posted = new AsyncLocalStorage<Delivery>();
 const principal = ({ headers }: { headers: Headers }) => ({ tenant: headers.get("tenant") ?? tenant });
 const hmac = (text: string): string => createHmac("sha256", secret).update(text).digest("hex");
 const parts = { producer: "bank", idPath: "/letter/id", keyPath: "/letter/key" };
@@ -66,7 +69,7 @@ function posting(
         ...headers(body, delivery),
       },
     });
-    const response = await replica.fetch(delivery.request);
+    const response = await posted.run(delivery, () => replica.fetch(delivery.request!));
     const { ok, status } = response;
     return {
       status: String(status),

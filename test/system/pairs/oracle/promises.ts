@@ -41,7 +41,7 @@ export type PromiseName =
   | "the service keeps running"
   | "nothing is in the clear"
   | "no credential is stored"
-  | "a header that is not secret is kept"
+  | "the listed parts of a request are kept"
   | "an erasure leaves nothing"
   | "a command works"
   | "the cleanup deletes what is old"

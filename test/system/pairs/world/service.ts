@@ -16,7 +16,7 @@ import {
 } from "transactional-inbox";
 import { natsDestination, type DeliveryContext, type Effect } from "transactional-inbox/relay";
 import { throughPlainNats } from "../../plain-nats.ts";
-import { pageHeader } from "../lists/ways.ts";
+import { pageHeader, path, posted } from "../lists/ways.ts";
 import { customerWebhooks } from "./customer.ts";
 import { eraseFromHandler } from "./erasures.ts";
 import { callMs } from "./gate.ts";
@@ -69,7 +69,9 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
   }
   const route = {
     ...Object.assign({}, ...features.map((feature) => feature.route)),
-    ...(world.has("not-secret") && { webhook: { ...world.way.route!.webhook, notSecret: [pageHeader] } }),
+    ...(world.has("kept-parts") && {
+      webhook: { ...world.way.route!.webhook, keepHeaders: [pageHeader], keepUrl: { path: true, query: [] } },
+    }),
     ...(source && { source: () => source }),
     formerNames: release.route === firstRelease.route ? [] : [firstRelease.route],
     ...(world.has("history-apply") &&
@@ -129,8 +131,12 @@ export async function handle(
   const letter = letterIn(message);
   if (message.type !== letter.type && !world.has("idempotency-key"))
     world.oracle.fail("a handler gets the plain type", `${letter.id} has the type ${message.type}`);
-  if (world.has("not-secret") && request !== undefined && request.headers.get(pageHeader) !== letter.id)
-    world.oracle.fail("a header that is not secret is kept", `the request of ${letter.id} lacks it`);
+  if (
+    world.has("kept-parts") &&
+    request !== undefined &&
+    (request.headers.get(pageHeader) !== letter.id || !request.url.endsWith(path))
+  )
+    world.oracle.fail("the listed parts of a request are kept", `the request of ${letter.id} lacks one`);
   const isFirst = journal.runsOf(letter).length === 0;
   const run: Run = {
     letter,
@@ -139,7 +145,7 @@ export async function handle(
     phase: journal.phase,
     consumer: release.name,
     isFirst,
-    request,
+    request: request && posted.getStore()?.letter.id === letter.id ? posted.getStore()?.request : undefined,
     client: release.client,
   };
   journal.runs.push(run);

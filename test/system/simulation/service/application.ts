@@ -197,7 +197,7 @@ function begin(
   message: Message,
   context: HandlerContext,
 ): Conduct {
-  // For a stored webhook, this throws unless `notSecret` has kept the header.
+  // This throws unless `keepHeaders` has kept the header.
   if (setup.readsPageToken === true) (context as { request?: Request }).request?.headers.get(pageHeader);
   const conduct = meet(bodyOf(message), way);
   const { key } = bodyOf(message);

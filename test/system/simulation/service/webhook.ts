@@ -59,7 +59,7 @@ export function webhookOf(product: Product, setup: Setup): Reading {
     ...reading.webhook,
     path: "/http",
     ...(setup.storesWebhooks && { storeAfterMs }),
-    ...(setup.readsPageToken === true && { notSecret: [pageHeader] }),
+    ...(setup.readsPageToken === true && { keepHeaders: [pageHeader] }),
   };
   return { ...reading, webhook };
 }
