@@ -21,7 +21,9 @@ import type { Repair } from "../store/quarantine/repair.ts";
 import type { Store } from "../store/store.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import { jsonSyntaxError } from "../message/json-syntax.ts";
-import { decodeUtf8 } from "../message/utf8.ts";
+import { ownOutputOf } from "../message/formats/own-output.ts";
+import { parseJson } from "../util/parse-json.ts";
+import { decodeUtf8, withoutByteOrderMark } from "../message/utf8.ts";
 import { putBack } from "./hidden-parts.ts";
 
 /** What to change about a quarantined message or effect. The rest stays as it arrived. */
@@ -82,6 +84,7 @@ export function withHiddenValues(
   }
   const old = bodyOf(entry);
   let { payload, headers } = changes;
+  refuseIncomplete(entry, changes);
   const edited = payload instanceof Uint8Array ? decodeUtf8(payload) : payload;
   if (typeof edited === "string") {
     const original = (old.payload && decodeUtf8(old.payload)) ?? "";
@@ -95,6 +98,25 @@ export function withHiddenValues(
     headers = { ...headers, [name]: old.headers[name]! };
   }
   return { ...changes, payload, headers };
+}
+
+/** Throws `decision-needs` if the handler would get the output of a command, or the beginning of a delivery, as a whole payload. */
+function refuseIncomplete(entry: QuarantineEntry, { payload: given }: RepairInput): void {
+  const { payload: old } = bodyOf(entry);
+  const payload = Buffer.from((given === undefined ? old : given) ?? "");
+  const isOld = payload.equals(old ?? new Uint8Array());
+  const refusal = (why: string): InboxError =>
+    new InboxError("decision-needs", `Entry ${entry.id} cannot be repaired. ${why}`);
+  if (isOld && entry.messageId !== undefined) return;
+  if (isOld && entry.code === "too-large" && entry.error.includes("bytes are kept"))
+    throw refusal(
+      "It has only the beginning of its delivery. Read the file again with a higher limit, and discard this entry.",
+    );
+  const own = ownOutputOf(parseJson(withoutByteOrderMark(payload.toString())));
+  if (own !== undefined && own.is !== "unmarked-export")
+    throw refusal(
+      'The payload is the output of a command. To print only the payload, use "quarantine show --payload".',
+    );
 }
 
 /** The entry's message with the changes. Throws `decision-needs` if it still has no id, or cannot be stored. */

@@ -10,7 +10,8 @@ import { HandedOver } from "../handed-over.ts";
 import { createItemReader, type ItemReader } from "../../message/formats/read-items.ts";
 import { readingMark, type CheckpointStore } from "./checkpoint.ts";
 import { documentPaths, readDocument, type DocumentFile } from "./document-files.ts";
-import { restoreExported } from "../../message/formats/exported.ts";
+import { withoutMasks } from "../../message/imported.ts";
+import { exceptOwnOutput } from "../../message/formats/captured.ts";
 import {
   aFunction,
   anything,
@@ -73,7 +74,7 @@ export function documents(options: DocumentsOptions): DocumentsSource {
   });
   const { from, tenant, checkpoints, maxFileBytes = 64 * mebibyte, onNotice = () => undefined } = options;
   const format = toFormat(options.identity);
-  const items = createItemReader(format);
+  const items = createItemReader(exceptOwnOutput(format));
   let session: DocumentsSession | undefined;
 
   return {
@@ -184,7 +185,7 @@ class DocumentsSession {
     const received = tooLarge
       ? [rejectTooLarge(file, maxFileBytes)]
       : await items.readAsync({ body: bytes, channel: name, tenant });
-    return received.map(restoreExported).map((one, index) => {
+    return received.map(withoutMasks).map((one, index) => {
       const origin = { source: name, position: String(index + 1) };
       if (!isRejected(one)) return withOrigin(one, origin);
       const headers = { ...one.headers, [documentHeader]: `${name}:${sha256}` };

@@ -6,7 +6,7 @@ import { isRejected, type Received } from "../../message/message.ts";
 import { rejectMessage } from "../../message/reject-message.ts";
 import { createItemReader } from "../../message/formats/read-items.ts";
 import type { Line } from "./line-splitter.ts";
-import { restoreExported } from "../../message/formats/exported.ts";
+import { withoutMasks } from "../../message/imported.ts";
 
 export interface ReadLineOptions {
   /** Each line is a payload in this format, or a captured message with its headers, as `inbox identify` reads it. */
@@ -42,7 +42,7 @@ export function createLineReader(options: ReadLineOptions): LineReader {
       const position = `${fileName}:${line.start}:${line.length}`;
       const all =
         line.tooLong === undefined
-          ? read(line.bytes).map(restoreExported)
+          ? read(line.bytes).map(withoutMasks)
           : [
               rejectMessage({
                 code: "too-large",
@@ -65,7 +65,8 @@ export function createLineReader(options: ReadLineOptions): LineReader {
 const openBrace = 0x7b;
 
 function structuredEvent(bytes: Buffer, tenant: string | undefined): readonly Received[] | undefined {
-  if (bytes[0] !== openBrace || !bytes.includes('"specversion"')) return undefined;
+  if (bytes[0] !== openBrace || !bytes.includes('"specversion"') || bytes.includes('"inboxparts"'))
+    return undefined;
   const event = readCloudEvent(bytes, { tenant });
   // The line may hold several events.
   return isRejected(event) ? undefined : [event];

@@ -3,10 +3,12 @@ import {
   documentDeliveries,
   documentsIn,
   forCaptures,
+  isOwnDelivery,
   overLimit,
 } from "../../message/formats/captured.ts";
-import { type Format, type RawDelivery, type ReadItem, readAsync } from "../../message/formats/format.ts";
+import type { RawDelivery } from "../../message/formats/format.ts";
 import { formatByName } from "../../message/formats/formats.ts";
+import { viewText } from "../../message/formats/own-output.ts";
 import { guessFormat } from "../../message/formats/guess.ts";
 import { foreignFormat, isSpread, openFile } from "../../brokers/files/input.ts";
 import { createLineSplitter, type Line } from "../../brokers/files/line-splitter.ts";
@@ -97,17 +99,22 @@ export function chooseIdentity(
   say: (text: string) => void,
 ): FileIdentity | string {
   const spread = isSpread(beginning);
-  const identityBy = ({ name, format }: NamedFormat): FileIdentity => ({
-    name,
-    format: forCaptures(format),
-    whole: spread || isDocumentFormat(name),
-  });
   const given = givenFormat(options);
   const foreign = foreignFormat(beginning);
   // AS4 may be UTF-16, and a decoder may read anything.
   if (foreign !== undefined && !(given && (isDocumentFormat(given.name) || options.decode)))
     return `${file} holds no lines of UTF-8: ${foreign}`;
   const text = Buffer.from(beginning).toString();
+  const parts = spread ? [text] : text.split("\n", guessedLines);
+  const deliveries = parts.flatMap((part) => capturedDeliveries(Buffer.from(part), file));
+  const own = deliveries.find(isOwnDelivery)?.own;
+  if (own?.is === "view") return `${file} cannot be read. ${viewText(own.command)}`;
+  const identityBy = ({ name, format }: NamedFormat): FileIdentity => ({
+    name,
+    format: forCaptures(format),
+    // An export has a message on each line, whatever their format.
+    whole: spread || (isDocumentFormat(name) && own?.is !== "export"),
+  });
   if (given !== undefined) {
     // Only the beginning of a document over the limit was read.
     const error = spread && beginning.length !== beginningBytes ? syntaxErrorIn(text) : undefined;
@@ -118,11 +125,7 @@ export function chooseIdentity(
   // An empty file has no messages in any format.
   if (text.trim() === "")
     return { name: "cloudevents", format: forCaptures(formatByName("cloudevents")), whole: false };
-  const parts = spread ? [text] : text.split("\n", guessedLines);
-  const guess = parts
-    .flatMap((part) => capturedDeliveries(Buffer.from(part), file))
-    .map(guessFormat)
-    .find((one) => one !== undefined);
+  const guess = deliveries.map(guessFormat).find((one) => one !== undefined);
   if (guess === undefined)
     return describeUnknown(
       file,
@@ -172,19 +175,4 @@ export async function* streamDeliveries(
   for await (const chunk of input.chunks()) yield splitter.push(chunk).flatMap(deliveriesOf);
   const last = splitter.finish();
   if (last !== undefined) yield deliveriesOf(last);
-}
-
-/** A format for documents that may be captures: what a tool wrote down of deliveries, with their headers. */
-export function captured(format: Format): Format {
-  const deliveriesOf = ({ body, channel = "", tenant }: RawDelivery): readonly RawDelivery[] =>
-    documentDeliveries(Buffer.from(body ?? ""), channel, format).map((delivery) => ({ ...delivery, tenant }));
-  return {
-    ...format,
-    read: (file, most) => deliveriesOf(file).flatMap((delivery) => format.read(delivery, most)),
-    async readAsync(file, most) {
-      const items: ReadItem[] = [];
-      for (const delivery of deliveriesOf(file)) items.push(...(await readAsync(format, delivery, most)));
-      return items;
-    },
-  };
 }

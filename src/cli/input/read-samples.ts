@@ -10,7 +10,7 @@ import { rejectMessage } from "../../message/reject-message.ts";
 import type { Format } from "../../message/formats/format.ts";
 import { UsageError } from "../exit-codes.ts";
 import { counted } from "../output/table.ts";
-import { restoreExported } from "../../message/formats/exported.ts";
+import { withoutMasks } from "../../message/imported.ts";
 import { CommandInput } from "./read-input.ts";
 import { jsonSyntaxError } from "../../message/json-syntax.ts";
 
@@ -64,7 +64,7 @@ function messagesIn(
   identity: FileIdentity,
 ): readonly (readonly Received[])[] {
   const reader = createItemReader(identity.format);
-  return deliveriesIn(bytes, channel, identity).map((delivery) => reader.read(delivery).map(restoreExported));
+  return deliveriesIn(bytes, channel, identity).map((delivery) => reader.read(delivery).map(withoutMasks));
 }
 
 /** Lines without ids that the inbox knows: each is a payload, and its number is as good as an id here. */

@@ -5,9 +5,11 @@ import { documents } from "../../brokers/files/documents.ts";
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import { ndjson } from "../../brokers/files/ndjson.ts";
 import type { Source } from "../../inbox/source.ts";
+import { captured } from "../../message/formats/captured.ts";
 import type { Format } from "../../message/formats/format.ts";
-import { beginningOfFile, captured, chooseIdentity, type FileIdentity } from "./file-identity.ts";
+import { beginningOfFile, chooseIdentity } from "./file-identity.ts";
 import { UsageError } from "../exit-codes.ts";
+import type { Io } from "../io.ts";
 import { routeOption, wholeNumber } from "../flags/options.ts";
 
 /** The values of `addSourceOptions`. */
@@ -57,12 +59,10 @@ export interface RunSourcePlan {
  * The source that the options mean: a file of lines, or whole documents. Throws a usage error for options that do not fit
  * together, and for a file that is not text.
  */
-export async function planSource(
-  options: RunSourceOptions,
-  say: (text: string) => void,
-): Promise<RunSourcePlan> {
+export async function planSource(options: RunSourceOptions, say: Io["say"]): Promise<RunSourcePlan> {
   const { source: from, tenant, maxLineBytes, maxFileBytes } = options;
-  const { format, whole } = await identityOf(options, say);
+  const { routeFormat: format } = options;
+  const whole = await hasDocuments(options, say);
   if (whole && from === "-")
     throw new UsageError(`Stdin is read line by line, and ${format.name} has whole documents: give a file.`);
   if (whole && maxLineBytes !== undefined)
@@ -102,15 +102,16 @@ export async function planSource(
 }
 
 /** Finds out whether the source has lines or whole documents. */
-async function identityOf(
+async function hasDocuments(
   { source: from, routeFormat, maxFileBytes }: RunSourceOptions,
-  say: (text: string) => void,
-): Promise<Omit<FileIdentity, "name">> {
+  say: Io["say"],
+): Promise<boolean> {
   const isStdin = from === "-";
-  if (!isStdin && statSync(from, { throwIfNoEntry: false })?.isDirectory() === true)
-    return { format: routeFormat, whole: true };
+  if (!isStdin && statSync(from, { throwIfNoEntry: false })?.isDirectory() === true) {
+    return true;
+  }
   const beginning = isStdin ? new Uint8Array() : await beginningOfFile(from, maxFileBytes);
   const identity = chooseIdentity(basename(from), beginning, { routeFormat }, say);
   if (typeof identity === "string") throw new UsageError(identity);
-  return identity;
+  return identity.whole;
 }

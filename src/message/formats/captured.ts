@@ -5,7 +5,9 @@ import { readJson } from "../json-document.ts";
 import { jsonSequence } from "../json-parts.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";
 import { property, propertyText } from "../property.ts";
-import { fault, refused, type Format, type RawDelivery, readAsync } from "./format.ts";
+import { fault, refused, type Format, type RawDelivery, type ReadItem, readAsync } from "./format.ts";
+import { readExported } from "./exported.ts";
+import { ownOutputOf, viewText, type OwnOutput } from "./own-output.ts";
 import { formatNames, type FormatName } from "./formats.ts";
 import { kcatDelivery, lambdaDeliveries } from "./tool-captures.ts";
 import { publishedTo } from "../origin.ts";
@@ -13,7 +15,7 @@ import { publishedTo } from "../origin.ts";
 /**
  * Returns the deliveries in a file: a capture from a Kafka, SQS, NATS or HTTP tool, several documents or captures in an array
  * or one after another, or the file as one body. `channel` is the default for captures that do not name one. A document with a
- * value at the format's `idTokens` is always a message.
+ * value at the format's `idTokens` is always a message, unless one of our commands has printed it.
  */
 export function capturedDeliveries(
   file: Uint8Array,
@@ -31,6 +33,8 @@ export function capturedDeliveries(
     value: unknown,
     isItem = false,
   ): readonly RawDelivery[] | undefined => {
+    const own = ownDeliveries(written, value, channel);
+    if (own !== undefined) return own;
     if (format?.idTokens?.reduce<unknown>(property, value) !== undefined) return undefined;
     const record = needsCapture ? withTextBodies(written, value) : value;
     const capture = fromDocument(record, channel);
@@ -51,7 +55,28 @@ export function capturedDeliveries(
     .split(/\r?\n(?:\s*\n)?/, maxMessagesPerDelivery + 2)
     .filter((line) => line.trim() !== "");
   const parts = parseJson(lines[0]!) === undefined ? documentsIn(text) : lines;
-  return parts === undefined ? whole : readParts(parts, text);
+  return parts === undefined ? (ownDeliveries(text, undefined, channel) ?? whole) : readParts(parts, text);
+}
+
+/** Stands for a document that one of our commands has printed. */
+interface OwnDelivery extends RawDelivery {
+  readonly own: OwnOutput;
+}
+
+/** Whether `forCaptures` reads this delivery itself. */
+export const isOwnDelivery = (delivery: RawDelivery): delivery is OwnDelivery => "own" in delivery;
+
+/** The deliveries of our own output, also in an array. `value` is `undefined` for a text that is not JSON, such as an export that was cut. */
+function ownDeliveries(written: string, value: unknown, channel: string): readonly RawDelivery[] | undefined {
+  if (Array.isArray(value) && value.some((item) => ownOutputOf(item) !== undefined)) {
+    const document = readJson(written);
+    const items = typeof document === "string" ? undefined : document.items([], maxMessagesPerDelivery + 1);
+    if (items === undefined || items.length > maxMessagesPerDelivery) return tooMany(written, channel);
+    return items.flatMap((item, at) => ownDeliveries(item, value[at], channel) ?? { body: item, channel });
+  }
+  const own: OwnOutput | undefined =
+    value === undefined && written.includes('"inboxparts"') ? { is: "export" } : ownOutputOf(value);
+  return own && [{ body: written, channel, own } satisfies OwnDelivery as RawDelivery];
 }
 
 /** `capturedDeliveries` for a file or a line that a run takes as one delivery, and so with the limit of one. */
@@ -85,15 +110,59 @@ const tooManyFault = fault(
     "Put each on a line of its own. For an array, run: jq -c '.[]' FILE",
 );
 
-/** The format for the result of `capturedDeliveries`. It refuses a document with too many messages. */
+/** The format for the result of `capturedDeliveries`. It refuses a document with too many messages, and reads our own output itself. */
 export const forCaptures = (format: Format): Format => ({
   ...format,
   name: format.name,
-  read: (delivery, most) =>
-    isOverLimit(delivery) ? refused(delivery, delivery.overLimit) : format.read(delivery, most),
-  readAsync: async (delivery, most) =>
-    isOverLimit(delivery) ? refused(delivery, delivery.overLimit) : readAsync(format, delivery, most),
+  read: (delivery, most) => readItself(delivery, format) ?? format.read(delivery, most),
+  readAsync: async (delivery, most) => readItself(delivery, format) ?? readAsync(format, delivery, most),
 });
+
+function readItself(delivery: RawDelivery, format: Format): readonly ReadItem[] | undefined {
+  if (isOverLimit(delivery)) return refused(delivery, delivery.overLimit);
+  if (!isOwnDelivery(delivery)) return undefined;
+  const { own, ...plain } = delivery;
+  if (own.is === "export") return readExported(plain, format);
+  if (own.is === "view") return refused(plain, fault("invalid-identity", viewText(own.command)));
+  const items = format.read(plain);
+  const hasEnvelope = items.some(
+    (item) => item.kind === "message" && Buffer.from(item.received.bytes ?? []).includes('"data_base64"'),
+  );
+  return hasEnvelope ? refused(plain, fault("invalid-identity", unmarkedText)) : items;
+}
+
+const unmarkedText =
+  'This is a CloudEvent, as release 0.1.0 exported it, and the handler would get its envelope. Read it with the format "cloudevents".';
+
+/** A format for whole files, which `deliveriesOf` cuts into deliveries. */
+function cutting(format: Format, deliveriesOf: (file: RawDelivery) => readonly RawDelivery[]): Format {
+  const inner = forCaptures(format);
+  return {
+    ...inner,
+    read: (file, most) => deliveriesOf(file).flatMap((delivery) => inner.read(delivery, most)),
+    async readAsync(file, most) {
+      const items: ReadItem[] = [];
+      for (const delivery of deliveriesOf(file)) items.push(...(await readAsync(inner, delivery, most)));
+      return items;
+    },
+  };
+}
+
+const partsOfFile = ({ body, channel = "", tenant }: RawDelivery, format: Format): readonly RawDelivery[] =>
+  documentDeliveries(Buffer.from(body ?? ""), channel, format).map((delivery) => ({ ...delivery, tenant }));
+
+/** A format for documents that may be captures: what a tool wrote down of deliveries, with their headers. */
+export const captured = (format: Format): Format => cutting(format, (file) => partsOfFile(file, format));
+
+/** A format for documents that are read as they are, unless one of our commands has printed them. */
+export const exceptOwnOutput = (format: Format): Format =>
+  cutting(format, (file) => {
+    const parts = partsOfFile(file, format);
+    const isOwn = parts.some((part) =>
+      isOverLimit(part) ? Buffer.from(file.body ?? "").includes('"inboxparts"') : isOwnDelivery(part),
+    );
+    return isOwn ? parts : [file];
+  });
 
 /** A bare document is never a message of these formats, so whatever has headers and a body is a capture. */
 const withIdOutsideBody: readonly string[] = [

@@ -4,7 +4,7 @@ import { isRejected, type Identity, type Message, type RejectionCode } from "../
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { notesOf } from "../create-message.ts";
 import { fingerprintOf, hasPayload } from "../same-payload.ts";
-import { restoreExported } from "./exported.ts";
+import { withoutMasks } from "../imported.ts";
 
 /** What the inbox sees in one message of a file. `number` counts from 1. */
 export interface Identified {
@@ -59,7 +59,7 @@ export function identifyDeliveries(
   const resultOf = (item: ReadItem, number: number): Identified["result"] => {
     if (item.kind === "ignored") return item;
     const { why } = item;
-    const received = restoreExported(item.received);
+    const received = withoutMasks(item.received);
     if (isRejected(received)) return { kind: "rejected", ...received.rejected };
     const { tenant, producer, id, key, type, time } = received;
     const fingerprint = fingerprintOf(received, mode);

@@ -1,5 +1,7 @@
 import type { FingerprintMode } from "../../message/fingerprint.ts";
-import { property } from "../../message/property.ts";
+import { ownOutputOf } from "../../message/formats/own-output.ts";
+import { property, propertyText } from "../../message/property.ts";
+import { parseJson } from "../../util/parse-json.ts";
 import { showValue } from "../../util/show-value.ts";
 import { sentMessage } from "./sent-fields.ts";
 import type { SentDefaults, SentMessage } from "./sent.ts";
@@ -33,6 +35,10 @@ export interface ListRecord {
 export function objectFields(value: unknown, columns: SentColumns): ListRecord["fields"] {
   if (typeof value !== "object" || value === null || Array.isArray(value))
     return `It is ${showValue(value)}, not an object with an id.`;
+  const own = columns.id === undefined ? ownOutputOf(value) : undefined;
+  if (own?.is === "export") return exportedFields(value, columns);
+  if (own?.is === "view" && own.command.startsWith("quarantine"))
+    return `It is the output of "inbox ${own.command}", whose id is the number of an entry. Add --column id=messageId --column payload=.`;
   const fields: Partial<Record<ListField, unknown>> = {};
   for (const field of listFields) {
     const name = columns[field];
@@ -42,6 +48,19 @@ export function objectFields(value: unknown, columns: SentColumns): ListRecord["
   fields.fingerprint_mode ??= property(value, "fingerprintMode");
   fields.payload_bytes ??= property(value, "payloadBytes");
   return fields;
+}
+
+/** The fields of a line of `inbox quarantine list --bodies`. */
+function exportedFields(event: object, columns: SentColumns): ListRecord["fields"] {
+  const parts = parseJson(propertyText(event, "inboxparts") ?? "");
+  const data = propertyText(event, "data_base64");
+  return {
+    id: property(event, "id"),
+    producer: property(event, "source"),
+    tenant: property(parts, "tenant") || undefined,
+    time: property(event, columns.time ?? "time"),
+    payload_bytes: data === undefined ? undefined : `\\x${Buffer.from(data, "base64").toString("hex")}`,
+  };
 }
 
 /** The message of a record, or a sentence that says why it cannot be one. */
