@@ -19,11 +19,14 @@ With \`--module\`, a command reads the schema, the routes, the encryption keys a
 
 | code | meaning |
 | --- | --- |
-| 0 | success |
+| 0 | it has done all that you asked |
 | 1 | failed, or refused |
-| 2 | usage error |
-| 3 | found something that needs your attention, such as a message in quarantine |
+| 2 | usage error, or an unknown name |
+| 3 | it has left something, could not search everything, or has found something that needs your attention |
 | 130 | aborted by a second Ctrl-C |
+
+With exit code 3, the command says how to finish the work. If only you can judge the case, add \`--allow-doubts\` to accept it.
+For example, the inbox cannot tell a misspelt \`--type\` from one that it has not stored.
 `;
 
 /** An option that so many commands share is described once. */

@@ -51,7 +51,7 @@ export interface EraseUnsearched {
   readonly notText: number;
   /** How many deliveries in quarantine have no id, so that their key and tenant are unknown. A search for a text alone reads them. */
   readonly withoutId: number;
-  /** Set if a search for a key has passed over responses, errors or effects, because no history has the key of their message. */
+  /** Set if a search for a key has passed over responses, errors, effects or the answers of destinations, because no history has their key. */
   readonly withoutKey?: true;
   /** How many messages have the key or id only encoded as JSON. They are erased only with the store of a consumer that has `decodeJsonValues`. Missing if none. */
   readonly encoded?: number;
@@ -164,7 +164,8 @@ export async function planErase(
       if (mayMatch(await findToErase({ ...place, names: [name], inHand: undefined }, search), found))
         consumers.add(name);
     if (search.key !== undefined && reachesHistory)
-      withoutKey ||= (await ifAllowed(hasRowsWithoutKey(place, own, found))) ?? true;
+      withoutKey ||=
+        (await ifAllowed(hasRowsWithoutKey(place, { own, tenant: search.tenant }, found))) ?? true;
     if (search.key !== undefined || search.tenant !== undefined)
       for (const name of own)
         withoutId += (await unnamedEntries(store, name)).filter((id) => !found.messages.has(id)).length;
@@ -251,12 +252,10 @@ export async function carryOutErase(
       await stored.eraseMentions(place, { text, key: form });
     staying.push(await stored.countStaying(place, search));
   }
-  const { otherSchemas, histories, consumers, ...counts } = unsearched;
-  // To name some tenants' schemas is a choice, but the schema `inbox` alone has hardly any of their messages.
-  const lacksTenants = otherSchemas && places.every(([{ store }]) => store.schema === homeName);
+  const { otherSchemas: _, histories, consumers, ...counts } = unsearched;
   const isComplete =
     left.size + histories.length + consumers.length === 0 &&
-    !lacksTenants &&
+    !lacksTenants({ places, unsearched }) &&
     !Object.values(counts).some(Boolean);
   const skipped = places.flatMap(skippedIn);
   return {
@@ -270,6 +269,10 @@ export async function carryOutErase(
     isComplete,
   };
 }
+
+/** To name some tenants' schemas is a choice, but the schema `inbox` alone has hardly any of their messages. */
+export const lacksTenants = ({ places, unsearched }: Pick<ErasePlan, "places" | "unsearched">): boolean =>
+  unsearched.otherSchemas && places.every(([{ store }]) => store.schema === homeName);
 
 const skippedIn = ([
   { store },

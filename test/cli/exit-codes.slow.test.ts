@@ -19,7 +19,7 @@ async function correcting(t: TestContext, route = "") {
   return { ...place, ...tools, shop, correct };
 }
 
-test("a correction refuses a gap in the history unless doubts are allowed, and only reports an erased message", async (t) => {
+test("a correction refuses a gap in the history and ends with 3 for an erased message, unless doubts are allowed", async (t) => {
   const { open, inbox, correct, bookings, admin } = await correcting(t);
   await open({ orders: { handler() {} } })
     .route("orders")
@@ -32,7 +32,9 @@ test("a correction refuses a gap in the history unless doubts are allowed, and o
   const since = `--history --at-most 9 --since ${new Date().toISOString()}`;
   for (const id of ["kept", "erased"]) await route.process(order(id));
   await admin.erase("shop", { tenant: "", producer: "shop", id: "erased" }, decider);
-  assert.match(await inbox(0, `${correct} ${since} --applied-by 1`), /1 erased message/);
+  assert.match(await inbox(3, `${correct} ${since} --applied-by 1`), /1 erased message.*1 message was not/s);
+  await inbox(0, `${correct} ${since} --applied-by 1 --allow-doubts`);
+  await inbox(0, `${correct} --history --at-most 9 --since ${new Date().toISOString()}`);
   assert.deepEqual(await bookings(), ["first", "kept"]);
 });
 
@@ -97,7 +99,7 @@ test("history apply runs only what it has counted, and ends with 3 for what it h
   assert.deepEqual(await bookings(), ["a", "b", "slow"]);
 });
 
-test("a correction ends with 3 if its file lacks a message of --applied-by, but not for a part that was meant", async (t) => {
+test("a correction ends with 3 if its file lacks an applied message, but not one of another version", async (t) => {
   const { open, inbox, correct, bookings, file } = await correcting(t);
   for (const [id, handlerVersion] of Object.entries({ a: "1", b: "1", c: "2" }))
     await open({ orders: { handlerVersion, handler() {} } })
@@ -109,7 +111,7 @@ test("a correction ends with 3 if its file lacks a message of --applied-by, but 
     /Not in the source: 1 .*\n1 message was not corrected/,
   );
   await inbox(0, `${part} --applied-by 1 --allow-doubts`);
-  await inbox(0, part);
+  assert.match(await inbox(3, part), /2 messages were not corrected/);
   file("part.ndjson", lineOf("a") + lineOf("b"));
   await inbox(0, `${part} --applied-by 1`);
   assert.deepEqual(await bookings(), ["a", "b"]);
@@ -117,13 +119,13 @@ test("a correction ends with 3 if its file lacks a message of --applied-by, but 
 
 const bank = 'format: formats.json({ producer: "bank", idPath: "/id" }),';
 
-for (const { other, history, refund, declares = "", ofPart = 3 } of [
+for (const { other, history, refund, declares = "", ofAll = 0 } of [
   { other: "has a history", history: "refunds", refund: "shop" },
   { other: "lacks the history that this route has", history: "orders", refund: "shop" },
   { other: "names another producer", refund: "bank", declares: bank },
-  { other: "may have applied the missing message", refund: "shop", ofPart: 0 },
+  { other: "may have applied the missing message", refund: "shop", ofAll: 3 },
 ])
-  test(`a correction of one route ends with ${ofPart} for half of its messages, and with 0 for all, if the other route ${other}`, async (t) => {
+  test(`a correction of one route ends with 3 for half of its messages, and with ${ofAll} for all, if the other route ${other}`, async (t) => {
     const { open, inbox, correct, shop, file, module, pool } = await correcting(t);
     const route = (name: string) => ({ ...(history === name && { history: "30d" }), handler() {} });
     const consumer = open({ orders: route("orders"), refunds: route("refunds") });
@@ -137,9 +139,9 @@ for (const { other, history, refund, declares = "", ofPart = 3 } of [
     const several = module("several", `defineConsumer({ name: "shop", pool, ${routes} })`);
     const from = (...ids: string[]): string =>
       `${correct.replace(shop, several)} --route orders --applied-by 1 --at-most 9 --source ${file(`${ids.join("")}.ndjson`, ids.map((id) => lineOf(id)).join(""))}`;
-    const said = await inbox(ofPart, from("a"));
-    assert.match(said, ofPart === 3 ? /1 message was not corrected/ : /Not in the source: 2 messages/);
-    await inbox(0, from("a", "b"));
+    assert.match(await inbox(3, from("a")), ofAll === 0 ? /1 message was not/ : /2 messages were not/);
+    await inbox(ofAll, from("a", "b"));
+    await inbox(0, `${from("a", "b")} --allow-doubts`);
   });
 
 test("a correction from several files ends with 0 once it has applied all messages of --applied-by", async (t) => {
@@ -186,7 +188,7 @@ test("a correction by version is refused only if the cleanup may have deleted me
   assert.deepEqual(await bookings(), ["d"]);
 });
 
-test("history apply ends with 0 after a cleanup and an erasure, unless --since asks for what is deleted", async (t) => {
+test("history apply ends with 3 after a cleanup, unless --since begins later or doubts are allowed", async (t) => {
   const { open, inbox, shop, pool, admin } = await correcting(t);
   const route = open({ orders: { history: "30d", ignore: () => true, handler() {} } }).route("orders");
   await route.process(order("old"));
@@ -195,10 +197,10 @@ test("history apply ends with 0 after a cleanup and an erasure, unless --since a
   await admin.erase("shop", { tenant: "", producer: "shop", id: "erased" }, decider);
   const apply = `history apply --module ${shop} --type paid --at-most 9 --why x`;
   const begins = /The history begins at 20.*Ask the sender again/;
-  assert.match(await inbox(0, `${apply} --dry-run`), begins);
-  assert.match(await inbox(0, apply), /The history begins.*1 applied, 1 erased/s);
+  assert.match(await inbox(3, `${apply} --dry-run`), begins);
+  assert.match(await inbox(3, apply), /The history begins.*1 applied, 1 erased/s);
   assert.doesNotMatch(await inbox(0, `${apply} --since ${new Date().toISOString()}`), begins);
-  await inbox(0, apply);
+  await inbox(0, `${apply} --allow-doubts`);
   assert.match(await inbox(3, `${apply} --since 2020-01-01`), /does not reach back/);
 });
 

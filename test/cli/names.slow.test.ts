@@ -219,15 +219,13 @@ test("a change refuses a type or a tenant that is one slip from a stored one, an
       /"shopde1" is known here\. Did you mean "shop-de1"/,
     );
   }
-  for (const flag of ["--key", "--id"])
-    assert.match(await inbox(2, `${changes[1]} ${flag} typo`), /No \w+ "typo" is known here\.$/m);
   assert.deepEqual(await admin.decisions(), []);
   await inbox(0, `${changes[1]} --key k --id a`);
   for (const line of changes)
     for (const filter of ["order.created --tenant shop-de1", "order.updated --tenant shop-dk1"])
       await inbox(0, `${line} --type ${filter}`);
-  for (const line of [`${changes[0]} --tenant shop-de12`, "waiting --type order.craeted"])
-    await inbox(0, line);
+  await inbox(0, `${changes[0]} --tenant shop-de12`);
+  assert.match(await inbox(3, "waiting --type order.craeted"), /Did you mean "order\.created"/);
 });
 
 test("a change ends with 0 if nothing waits and no history is kept", async (t) => {
@@ -256,7 +254,7 @@ test("a type is known through an earlier cancellation, a bundle or byType", asyn
   assert.match(await inbox(0, `${changes[0]} --type reminder`), /Cancelled: 1/);
   await pool.query("delete from inbox.waiting");
   await shop.route("orders").process(order("b", { type: "reminders" }));
-  for (const filter of ["--type reminder", "--type reminders --key other"])
+  for (const filter of ["--type reminder", "--type reminders --key k"])
     assert.match(await inbox(0, `${changes[0]} ${filter}`), /0 waiting effects match/);
   await inbox(2, `${changes[0]} --type remindres`);
   const routes = "routes: { orders: { handler: byType({ refund() {}, refunds() {} }, { others() {} }) } }";

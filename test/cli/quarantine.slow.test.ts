@@ -67,7 +67,7 @@ test("list --bodies prints what inbox run reads: in another database each messag
   await put(from.store, "", { named: false, code: "no-identity" });
   const { code, stdout, stderr } = await from.inbox("quarantine", "list", "--bodies", ...ownModule(from));
   assert.equal(code, 3, stderr);
-  assert.match(stderr, /1 entry without an id or a payload left out/);
+  assert.match(stderr, /1 entry without an id left out/);
 
   const module = to.file(
     "consumer.mjs",

@@ -170,7 +170,7 @@ test("a longer address stays wherever it is, and is listed without its value", a
   await inbox.process(about("fails", "{}"), () => quarantine(`no account for ${longer}`));
   await admin.decideMany("retry", { text: longer }, { ...ann, expected: 1 });
   const { code, stderr } = await erase("--text", email, "--at-most", "1", "--discard");
-  assert.equal(code, 0, stderr);
+  assert.equal(code, 3, stderr);
   assert.deepEqual(/^Skipped.*: (.*)\.$/m.exec(stderr)?.[1]?.split(", ").sort(), [
     "applied",
     "fails",

@@ -2,8 +2,9 @@ import { answerLines, cancelResult, carryOutCancel } from "../../operate/cancel-
 import { cancelGaps, noFilterText, planCancel, type CancelSearch } from "../../operate/plan-cancel.ts";
 import { confirmAtMost, deciderOf, type DecisionOptions, type Opened } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { refuseMisspelt } from "../flags/named.ts";
+import { doubtUnmatched } from "../flags/unmatched.ts";
 import type { Io } from "../io.ts";
+import { sayDoubts, sayLeft } from "../output/left.ts";
 import { cell, counted } from "../output/table.ts";
 import { printWaiting } from "../output/waiting-rows.ts";
 import { showValue } from "../../util/show-value.ts";
@@ -30,24 +31,26 @@ export async function cancelByFilter(io: Io, opened: Opened, options: CancelOpti
   const search = { ...pick(options, searchFields), destination };
   const plan = await planCancel(opened, search, { atMost: dryRun ? 0 : atMost });
   const { matched: count, examples } = plan.preview;
-  if (count === 0) await refuseMisspelt(io, opened.store, options);
+  if (count === 0) await doubtUnmatched(io, opened, { in: "waiting", filter: search });
   const fit = counted(count, "waiting effect matches", "waiting effects match");
-  const gaps = cancelGaps(plan.preview);
   io.say(`Destination: ${cell(destination)}. Filter: ${filterText(plan.search)}.`);
   if (!json && count > 0 && (dryRun || atMost === undefined)) printWaiting(io, examples, undefined);
-  for (const line of [...plan.preview.warnings, ...gaps]) io.say(line);
+  for (const line of plan.preview.warnings) io.say(line);
+  const gaps = cancelGaps(plan.preview);
+  if (plan.preview.quarantined > 0) sayLeft(io, gaps);
+  else sayDoubts(io, gaps);
   if (count > 0 && (!dryRun || atMost !== undefined))
     await confirmAtMost(io, atMost, { fit, count, verb: "cancel", refused: "Nothing was cancelled." });
   if (dryRun || count === 0) {
     if (json) io.print(JSON.stringify(cancelResult(plan.preview)));
     io.say(`${fit}. Nothing was cancelled.`);
     if (count > 0) io.say(`To cancel, leave out --dry-run, and give --at-most ${count} and --why.`);
-    return io.end(gaps.length > 0 ? exitCodes.foundSomething : exitCodes.fine);
+    return;
   }
   const onProgress = (done: number): void => io.status(`${done} of ${count}`);
   const result = await carryOutCancel(opened, plan, { ...(await deciderOf(io, options)), onProgress });
   if (json) io.print(JSON.stringify(result));
   else for (const id of result.mayHaveBeenSent) io.print(`may-have-been-sent ${cell(id, 1_024)}`);
   for (const line of answerLines(result)) io.say(line);
-  io.end(result.isComplete ? exitCodes.fine : exitCodes.foundSomething);
+  if (result.answers.cancelled < count) io.end(exitCodes.foundSomething);
 }

@@ -6,6 +6,7 @@ import { exitCodes, UsageError } from "../exit-codes.ts";
 import { wholeNumber } from "../flags/options.ts";
 import { addWaitingFilter } from "../flags/waiting-filter.ts";
 import type { Io } from "../io.ts";
+import { doubtsOption } from "../output/left.ts";
 import { cell } from "../output/table.ts";
 import { cancelByFilter, type CancelOptions } from "./cancel-by-filter.ts";
 
@@ -23,6 +24,7 @@ it back. Later effects with the same key continue. The possible results are:
 Without an id, the command cancels every effect that "inbox waiting" lists for
 the same filter, and counts the results. Effects in quarantine stay there. The
 exit code is 3 unless every payload was searched and every match was cancelled.
+It is also 3 if other effects wait, and the filter names something unknown.
 If you interrupt the command, run it again to cancel the rest.
 
 The result "changed" means that your program replaced the effect after the
@@ -63,6 +65,7 @@ export const cancelCommand = (io: Io): Command =>
   )
     .argument("[id]", "the id of one effect (default: all waiting effects that match)")
     .option("--at-most <n>", "without an id: cancel nothing if more effects match", wholeNumber(0, 1e12))
+    .addOption(doubtsOption("an unknown name in a filter, or payloads that cannot be searched"))
     .action((id: string | undefined, options: CancelOptions) =>
       withStore(io, options, async (opened) => {
         if (id === undefined) return cancelByFilter(io, opened, options);

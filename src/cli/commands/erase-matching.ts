@@ -1,11 +1,19 @@
-import { carryOutErase, checkSearch, planErase, type ErasedMatching } from "../../operate/erase-matching.ts";
+import {
+  carryOutErase,
+  checkSearch,
+  planErase,
+  lacksTenants,
+  type ErasedMatching,
+  type EraseUnsearched,
+} from "../../operate/erase-matching.ts";
 import { isStoredName } from "../../store/explain/stored-name.ts";
 import type { ErasedEffect } from "../../store/retention/stored-effects.ts";
 import type { EraseLeft } from "../../store/retention/erase-found.ts";
 import type { EraseSearch } from "../../store/retention/find-to-erase.ts";
 import { confirmAtMost, deciderOf, withStore, type DecisionOptions } from "../command.ts";
-import { exitCodes, UsageError } from "../exit-codes.ts";
+import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
+import { sayDoubts, sayLeft } from "../output/left.ts";
 import { cell, counted, countsOf } from "../output/table.ts";
 import { showList } from "../../util/show-value.ts";
 import { encodedAdvice } from "../../store/decoded-values.ts";
@@ -50,15 +58,22 @@ export async function eraseBySearch(io: Io, options: SearchOptions): Promise<voi
     io.say(
       `${fit}. ${dryRun ? "Would erase" : "Erased"} ${rows === "" ? "nothing" : `these rows: ${rows}`}.`,
     );
-    for (const line of [...leftLines(result, withSchema), ...otherLines(result)]) io.say(line);
-    if (matchedSince > 0)
-      io.say(
-        `Left: ${counted(matchedSince, "more message matches", "more messages match")} since the count. Erase again.`,
-      );
+    const since = counted(matchedSince, "more message matches", "more messages match");
+    sayLeft(io, [
+      ...linesOf(result.left, reasons, withSchema),
+      ...unreachedLines(result.unsearched),
+      matchedSince > 0 && `Left: ${since} since the count. Erase again.`,
+      lacksTenants(plan) && otherSchemasText,
+    ]);
+    sayDoubts(io, [...linesOf(result.skipped, reasons, withSchema), ...doubtLines(result)]);
+    for (const line of linesOf(result.dismissed, dismissals, withSchema)) io.say(line);
+    if (result.unsearched.otherSchemas && !lacksTenants(plan)) io.say(otherSchemasText);
+    io.say("Ids, producers and tenants stay.");
     if (dryRun && count > 0) io.say(`To erase, replace --dry-run with --at-most ${count}.`);
-    if (!result.isComplete) io.end(exitCodes.foundSomething);
   });
 }
+
+const otherSchemasText = "Not searched: the consumer's other schemas. Name them all with --schema.";
 
 export const doubtfulText =
   "Left: Effects that may be this customer's or another's. Run it again with --effect for each that is this customer's, or with --effect none";
@@ -86,11 +101,6 @@ const reasons: Pick<Headings, EraseLeft["reason"] | "skipped"> = {
   skipped: ["Skipped, because the text is only part of a longer address, number or word"],
 };
 
-const leftLines = ({ left, skipped, dismissed }: ErasedMatching, withSchema: boolean): readonly string[] => [
-  ...linesOf([...left, ...skipped], reasons, withSchema),
-  ...linesOf(dismissed, dismissals, withSchema),
-];
-
 const linesOf = (all: readonly Partial<EraseLeft>[], headings: Headings, withSchema: boolean): string[] =>
   Object.entries(headings).flatMap(([reason, [text, most = 20]]) => {
     const names = all
@@ -104,28 +114,20 @@ const linesOf = (all: readonly Partial<EraseLeft>[], headings: Headings, withSch
     return names.length === 0 ? [] : [`${text}: ${showList(names, most)}${rest}.`];
   });
 
-const withoutKeyText =
-  "Not searched: responses, errors or effects of messages that no history has. Every search for a key exits with 3 while they are kept.";
+/** The lines whose count or list is not empty. */
+const counting = (lines: readonly (readonly [what: number | string, text: string])[]): string[] =>
+  lines.filter(([what]) => what).map(([what, text]) => `${text} (${what}).`);
 
-function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] {
-  const { keyMissing, damaged, notText, withoutId, histories, consumers, otherSchemas } = unsearched;
-  const lines = [
+/** What another erasure can reach. */
+const unreachedLines = ({ encoded = 0, keyMissing, histories, consumers }: EraseUnsearched): string[] =>
+  counting([
     [
-      unsearched.encoded ?? 0,
+      encoded,
       `Not erased: messages that have this key or id encoded as JSON, such as in quotes. ${encodedAdvice}`,
     ],
     [
       keyMissing,
       "Not searched: encrypted bodies and errors whose key is missing. Give it with --module or --config",
-    ],
-    [damaged, "Not searched: encrypted bodies that do not decrypt with their key"],
-    [
-      notText,
-      "Not searched for certain: binary or compressed payloads, also inside Base64. Every search for a text exits with 3 while they are kept, so erase this customer's by --key, --tenant or id",
-    ],
-    [
-      withoutId,
-      "Not searched: deliveries in quarantine that have no id, key or tenant. Erase those by --text alone",
     ],
     [
       histories.join(", "),
@@ -135,16 +137,26 @@ function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] 
       consumers.map((name) => cell(name)).join(", "),
       "Not erased: other consumers that have a match, or something that could not be searched. Name each with --consumer",
     ],
+  ]);
+
+const withoutKeyText =
+  "Not searched: responses, errors, effects or the answers of destinations whose key no history has. Erase this customer's by --text, --tenant or id.";
+
+/** What this search will meet again, whatever the operator does. */
+const doubtLines = ({ unsearched, staying }: ErasedMatching): string[] => [
+  ...counting([
+    [unsearched.damaged, "Not searched: encrypted bodies that do not decrypt with their key"],
+    [
+      unsearched.notText,
+      "Not searched for certain: binary or compressed payloads, also inside Base64. Erase this customer's by --key, --tenant or id",
+    ],
+    [
+      unsearched.withoutId,
+      "Not searched: deliveries in quarantine that have no id, key or tenant. Erase those by --text alone",
+    ],
     [staying.entities, "Stays: the names of entities of versions() that match"],
     [staying.reasons, "Stays: the reasons of earlier decisions and replays that quote it"],
     [staying.effectKeys, "Stays until a relay has run: the keys of effects that match"],
-  ] as const;
-  return [
-    ...lines.filter(([what]) => what).map(([what, text]) => `${text} (${what}).`),
-    ...(otherSchemas ? ["Not searched: the consumer's other schemas. Name them all with --schema."] : []),
-    ...(unsearched.withoutKey ? [withoutKeyText] : []),
-    "A message that was applied without a history has no payload or key left to search. Its response, errors and effects are found by --text, --tenant or its id.",
-    "A sent effect keeps its own key only in a history. Without one, its answer is found by its message, by --text or by --tenant.",
-    "Ids, producers and tenants stay.",
-  ];
-}
+  ]),
+  ...(unsearched.withoutKey ? [withoutKeyText] : []),
+];

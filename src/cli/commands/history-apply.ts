@@ -2,10 +2,11 @@ import type { Command } from "commander";
 import { findIgnored, type ApplyCounts, type ApplyReport } from "../../consumer/apply-ignored.ts";
 import { homeName, isSchemaStores } from "../../store/many-schemas/schema-stores.ts";
 import { confirmAtMost, deciderOf, decisionCommand, neededModule, type DecisionOptions } from "../command.ts";
-import { exitCodes, UsageError } from "../exit-codes.ts";
+import { UsageError } from "../exit-codes.ts";
 import { refuseUnknownNames } from "../flags/named.ts";
 import { routeOption, time, wholeNumber } from "../flags/options.ts";
 import type { Io } from "../io.ts";
+import { doubtsOption, sayDoubts, sayLeft } from "../output/left.ts";
 import { unconfirmedLines } from "../output/replay-output.ts";
 import { counted, countsOf } from "../output/table.ts";
 import { adviser, type Advise } from "../output/with-module.ts";
@@ -34,8 +35,8 @@ Examples:
 
 Exit code 3: the route is paused, the history has a gap, or a message failed, is
 waiting, is in quarantine or came after the count. With --type, also if the
-handler still ignores one. What the cleanup has deleted is a gap only if --since
-asks for it.`;
+handler still ignores one. What the cleanup has deleted is a gap too, unless
+--since begins after it.`;
 
 /** `inbox history apply`: gives ignored messages to their route's handler. */
 export const historyApplyCommand = (io: Io): Command =>
@@ -45,6 +46,7 @@ export const historyApplyCommand = (io: Io): Command =>
     .option("--since <time>", "only messages ignored at or after this time", time)
     .option("--until <time>", "only messages ignored before this time", time)
     .option("--at-most <n>", "run nothing if more messages match", wholeNumber(0, 1e12))
+    .addOption(doubtsOption("a gap in the history, or messages of --type that are still ignored"))
     .action((options: Options) => applyIgnored(io, options));
 
 async function applyIgnored(io: Io, options: Options): Promise<void> {
@@ -66,24 +68,26 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
   await refuseUnknownNames(io, place.store);
   const ignored = await findIgnored(place, { from, until, type });
   const { wouldRun, leftOut, gaps, start } = ignored;
-  if (start)
-    io.say(
-      `The history begins at ${start.toISOString()}, because the cleanup has deleted the rest. Ask the sender again for messages that were ignored before that.`,
-    );
-  if (gaps.length > 0)
-    io.say(
-      `The history is not complete. ${gaps.join(" ")} Ask the sender again for those that were ignored, or begin later with --since.`,
-    );
+  const askAgain = "Ask the sender again for messages that were ignored then, or begin later with --since.";
+  sayDoubts(io, [
+    start &&
+      `The history begins at ${start.toISOString()}, because the cleanup has deleted the rest. ${askAgain}`,
+    gaps.length > 0 && `The history is not complete. ${gaps.join(" ")} ${askAgain}`,
+  ]);
   if (wouldRun === 0 && countsLine(leftOut) === "")
     io.say(`No ignored message fits. See their types: ${advise("history list")} --outcome ignored`);
   const fit = `${counted(wouldRun, "ignored message", "ignored messages")} would run`;
-  const isPartial = ({ stillIgnored }: ApplyCounts): boolean =>
-    gaps.length > 0 || (type !== undefined && stillIgnored > 0);
+  const doubtIgnored = ({ stillIgnored }: ApplyCounts): void =>
+    sayDoubts(io, [
+      type !== undefined &&
+        stillIgnored > 0 &&
+        "The module still ignores messages of this type. Give it a handler for them.",
+    ]);
   if (options.dryRun || wouldRun === 0) {
-    if (!options.dryRun && isPartial(leftOut)) io.end(exitCodes.foundSomething);
     if (json) io.print(JSON.stringify({ wouldRun, ...leftOut }));
     else io.print([fit, countsLine(leftOut)].filter(Boolean).join(". Left out: ") + ".");
     if (wouldRun > 0) io.say(`To run, leave out --dry-run, and give --at-most ${wouldRun} and --why.`);
+    if (!options.dryRun) doubtIgnored(leftOut);
     return;
   }
   await confirmAtMost(io, atMost, { fit, count: wouldRun, verb: "run", refused: "Nothing was run." });
@@ -92,9 +96,8 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
   io.say(
     `Decision ${report.decision}: ${[`${report.applied} applied`, countsLine(report)].filter(Boolean).join(", ")}.`,
   );
-  const advice = adviceFor(report, advise);
-  for (const line of advice) io.say(line);
-  if (advice.length > 0 || isPartial(report)) io.end(exitCodes.foundSomething);
+  sayLeft(io, adviceFor(report, advise));
+  doubtIgnored(report);
 }
 
 const countsLine = (counts: ApplyCounts): string =>

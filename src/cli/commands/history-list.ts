@@ -9,10 +9,11 @@ import {
 } from "../../operate/show-history.ts";
 import type { HistoryRow } from "../../store/history/history-row.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
+import { doubtUnmatched } from "../flags/unmatched.ts";
 import { time, wholeNumber } from "../flags/options.ts";
 import { routeFilter } from "../flags/quarantine-filter.ts";
 import type { Io } from "../io.ts";
+import { doubtsOption, sayDoubts } from "../output/left.ts";
 import { printRows, withTenant, type Value } from "../output/table.ts";
 import { pick } from "../../util/options/option-rules.ts";
 import { messageFields } from "../../operate/admin-fields.ts";
@@ -43,7 +44,8 @@ Examples:
   $ inbox history list --text ann@example.com --exhaustive
   $ inbox history list --destination email --key 4711
 
-Exit code 3: the time ran out, or a payload could not be searched.`;
+Exit code 3: the time ran out, a payload could not be searched, or a filter
+names something unknown.`;
 
 /** `inbox history list`: one line for each message that a route has applied or ignored, or for each effect that has ended. */
 export const historyListCommand = (io: Io): Command =>
@@ -73,8 +75,10 @@ export const historyListCommand = (io: Io): Command =>
     .option("--exhaustive", "keep searching beyond the five-second limit")
     .option("--limit <n>", "the maximum number of lines to print", wholeNumber(1, 1_000), 100)
     .option("--after <cursor>", "continue from where an earlier list ended")
+    .addOption(doubtsOption("an unknown name in a filter, or an incomplete search"))
     .action((options: Options) =>
-      withStore(io, options, async ({ store, redaction }) => {
+      withStore(io, options, async (opened) => {
+        const { store, redaction } = opened;
         const { from, since = from, until, text, after, limit, json } = options;
         const { consumer, route, destination, outcome } = options;
         const filter = {
@@ -97,11 +101,11 @@ export const historyListCommand = (io: Io): Command =>
           none,
           cells: withTenant(rows, (destination ?? rows[0]?.destination) === undefined ? cells : effectCells),
         });
-        for (const gap of gaps) io.say(gap);
+        sayDoubts(io, gaps);
         if (stoppedAt !== undefined)
           io.say(`To search to the end, add --exhaustive. To go on: --after ${next}`);
         else if (next !== undefined) io.say(`There may be more: --after ${next}`);
-        if (gaps.length > 0) io.end(exitCodes.foundSomething);
+        if (isSure) await doubtUnmatched(io, opened, { in: "history", filter, lists: true });
       }),
     );
 

@@ -1,9 +1,9 @@
 import type { Command } from "commander";
-import { storableKey } from "../../message/check-message.ts";
 import { digestIn } from "../../store/explain/by-wire-id.ts";
 import { extendedLines, leftOutLines } from "../../operate/resend-lines.ts";
 import { carryOutResend, planResend, type ResendFilter, type ResendPlan } from "../../operate/resend.ts";
 import { destinationHistories } from "../../store/history/destination-history.ts";
+import { lacksEffects } from "../../store/history/lacks-effects.ts";
 import { postgres } from "../../store/postgres.ts";
 import type { Store } from "../../store/store.ts";
 import {
@@ -16,8 +16,9 @@ import {
 } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { duration, time, wholeNumber } from "../flags/options.ts";
-import { refuseMisspelt } from "../flags/named.ts";
+import { doubtUnmatched } from "../flags/unmatched.ts";
 import type { Io } from "../io.ts";
+import { doubtsOption, sayDoubts } from "../output/left.ts";
 import { counted } from "../output/table.ts";
 
 interface Options extends DecisionOptions, Omit<ResendFilter, "messageId"> {
@@ -44,7 +45,11 @@ Examples:
   $ inbox history resend --destination partner --key 4711 --at-most 3 --why lost
   $ inbox history resend --destination hooks --tenant acme --renew 3d --dry-run
 
-Exit code 3: it has left out an effect that is neither erased nor still queued.`;
+Exit code 3: it has left out an effect that is neither erased nor still queued,
+the history lacks effects of that time, or a filter names something unknown.`;
+
+const lackingText =
+  "The history lacks effects of that time, so those are not queued. If you do not need them, begin later with --since.";
 
 const howToRenew = "To send them with a new lifetime, use --renew.";
 
@@ -70,6 +75,7 @@ export const historyResendCommand = (io: Io): Command =>
       duration,
     )
     .option("--at-most <n>", "queue nothing if more effects match", wholeNumber(0, 1e12))
+    .addOption(doubtsOption("an unknown name in a filter, or that the history lacks effects"))
     .action((options: Options) => withStore(io, options, (opened) => resend(io, opened, options)));
 
 /** The schemas that have the history. If none has it, the plan of the first says so. */
@@ -114,8 +120,11 @@ async function resend(io: Io, opened: Opened, options: Options): Promise<void> {
     io.end(exitCodes.foundSomething);
   const count = previews.reduce((sum, { matched }) => sum + matched, 0);
   // The id under which a tenant's effect was sent is not stored.
-  const inHistory = { key: storableKey(key), id: digestIn(id) ? undefined : id };
-  if (count === 0) await refuseMisspelt(io, opened.store, options, inHistory);
+  const stored = { ...filter, messageId: digestIn(id) ? undefined : id };
+  if (count === 0) await doubtUnmatched(io, opened, { in: "history", filter: stored });
+  const outcome = options.renew === undefined ? "sent" : "expired";
+  for (const store of id !== undefined && count > 0 ? [] : plans.keys())
+    sayDoubts(io, [(await lacksEffects(store, { ...filter, outcome })) && named(store, lackingText)]);
   const fit = `${counted(count, "effect", "effects")} can be ${options.renew === undefined ? "sent again" : "renewed"}`;
   if (count > 0 && (!dryRun || atMost !== undefined))
     await confirmAtMost(io, atMost, { fit, count, verb: "resend", refused: "Nothing was queued." });

@@ -5,8 +5,9 @@ import type { Admin } from "../../operate/admin-types.ts";
 import type { DecisionKind, QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";
 import { confirmCount, deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
-import { refuseMisspelt } from "../flags/named.ts";
+import { doubtUnmatched } from "../flags/unmatched.ts";
 import type { Io } from "../io.ts";
+import { doubtsOption, sayLeft } from "../output/left.ts";
 import { wholeNumber } from "../flags/options.ts";
 import { addFilter } from "../flags/quarantine-filter.ts";
 import { counted, printRows, tableWithTexts, withRoute } from "../output/table.ts";
@@ -57,7 +58,8 @@ Examples:
   $ inbox quarantine ${verb} --group 0f3a5c7e9b1d2f4a --dry-run
   $ inbox quarantine ${verb} --group 0f3a5c7e9b1d2f4a --expected 40 --why "..."
 
-Exit code 3: some entries could not be retried or discarded.`;
+Exit code 3: some matching entries could not be retried or discarded, or the
+filter names something unknown.`;
 
 /** `inbox quarantine retry`: messages are handled again, effects are sent again. */
 export const quarantineRetryCommand = (io: Io): Command =>
@@ -75,6 +77,7 @@ const decideCommand = (io: Io, verb: keyof typeof about, description: string): C
     .argument("[ids...]", "entry ids, as shown by inbox quarantine list")
     .option("--all", "all open entries")
     .option("--expected <n>", "the number of entries that you expect to match", wholeNumber(0, 2_147_483_647))
+    .addOption(doubtsOption("an unknown name in a filter"))
     .action((ids: readonly string[], options: Options) => {
       const filter = pick(options, quarantineFields);
       const filtered = Object.values(filter).some((part) => part !== undefined);
@@ -82,15 +85,21 @@ const decideCommand = (io: Io, verb: keyof typeof about, description: string): C
       if (ways === 0)
         throw new UsageError("Say which entries: by id, with a filter such as --group, or --all.");
       if (ways > 1) throw new UsageError("Give either ids, or a filter, or --all.");
-      return withStore(io, options, async ({ admin, store }) => {
+      return withStore(io, options, async (opened) => {
+        const { admin, store } = opened;
         const work: Work = { io, admin, store, kind: options.late ? "apply" : verb, verb, options };
         if (ids.length > 0) return options.dryRun ? previewEach(work, ids) : decideEach(work, ids);
         const encoded = await countEncoded(store, filter);
-        if ((filter.type || filter.tenant) && encoded + (await admin.countQuarantine(filter)) === 0)
-          await refuseMisspelt(io, store, filter);
-        if (encoded > 0) io.say(encodedText(encoded));
-        if (encoded > 0) io.end(exitCodes.foundSomething);
-        return options.dryRun ? previewMany(work, filter, encoded) : decideMatching(work, filter);
+        const open = await admin.countQuarantine(filter);
+        if (encoded + open === 0) await doubtUnmatched(io, opened, { in: "quarantine", filter });
+        // A decision would record the unknown name, and make it known to the next run.
+        if (io.exitCode() !== exitCodes.fine && !options.dryRun) return io.say("Nothing was decided.");
+        sayLeft(io, [encoded > 0 && encodedText(encoded)]);
+        if (options.dryRun) return previewMany(work, filter, encoded);
+        // --late asks for the late messages only.
+        const left = work.kind === "retry" ? await countNotRetryable(admin, filter) : 0;
+        await decideMatching(work, filter);
+        sayLeft(io, [left > 0 && notRetryableText(left)]);
       });
     });
 
@@ -129,13 +138,17 @@ async function previewMany(
   else if (groups.length > 0) io.print(tableWithTexts(groups, withRoute(groups, groupCells)));
   io.say(`${matches(entries)}.${entries === 0 ? "" : ` To decide about them, add --expected ${entries}.`}`);
   const left = groups.reduce((sum, { count }) => sum + count, 0) - entries - encoded;
-  if (left === 0) return;
-  io.say(
-    `${counted(left, "other entry", "other entries")} cannot be retried like this. Late messages need --late. Messages without an id, and ` +
-      "second payloads of applied messages, need a repair. Malformed ones that were retried wait for a run of their source, " +
-      "and those with the payload of a repaired one must be retried by their number. If a replay could not read them, run the replay again.",
-  );
+  if (left > 0) io.say(notRetryableText(left));
 }
+
+/** A discard can take every open entry that no other decision has taken. */
+const countNotRetryable = async (admin: Admin, filter: QuarantineFilter): Promise<number> =>
+  (await admin.countQuarantine(filter, "discard")) - (await admin.countQuarantine(filter, "retry"));
+
+const notRetryableText = (count: number): string =>
+  `${counted(count, "other entry", "other entries")} cannot be retried like this. Late messages need --late. Messages without an id, and ` +
+  "second payloads of applied messages, need a repair. Malformed ones that were retried wait for a run of their source, " +
+  "and those with the payload of a repaired one must be retried by their number. If a replay could not read them, run the replay again.";
 
 /** Decides about each entry by itself. One that is refused does not stop the others. */
 async function decideEach({ io, admin, store, kind, options }: Work, ids: readonly string[]): Promise<void> {

@@ -7,6 +7,7 @@ import { createResealer } from "../../store/sealer.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
+import { sayLeft } from "../output/left.ts";
 import { reportError } from "../output/report-error.ts";
 import { counted, tableOfRows } from "../output/table.ts";
 
@@ -29,7 +30,8 @@ Examples:
   $ inbox rekey --module consumer.ts --why "the key 2030-01 has leaked"
 
 Exit code 3: some rows still need an old key. With --dry-run, it means that some
-rows have a missing key or belong to another consumer.`;
+rows have a missing key or belong to another consumer. It is also 3 if the
+database has other inboxes, and neither a module nor --schema says which to use.`;
 
 /** What `--json` prints. */
 interface Report extends RekeyResult {
@@ -82,6 +84,11 @@ export const rekeyCommand = (io: Io): Command =>
         else if (sum.uses.length > 0)
           io.print(tableOfRows(sum.uses, ({ key, table, rows, state }) => ({ key, table, rows, state })));
         for (const line of linesOf(report, dryRun)) io.say(line);
+        const unsearched = otherSchemas.length > 0 && `Not searched: ${named("schema", otherSchemas)}.`;
+        // A module or --schema says which schemas are meant. Any others may have other keys.
+        if (io.running?.getOptionValueSource("schema") === "default")
+          sayLeft(io, [unsearched && `${unsearched} Name all schemas that have these keys with --schema.`]);
+        else if (unsearched) io.say(unsearched);
         if (failedSchemas.length > 0) io.end(exitCodes.failed);
         else if (sum.uses.some(({ state }) => state !== "current" && !(dryRun && state === "old")))
           io.end(exitCodes.foundSomething);
@@ -112,7 +119,7 @@ function under(uses: readonly KeyUse[]): string {
 }
 
 function linesOf(report: Report, dryRun: boolean): readonly string[] {
-  const { uses, damaged, unencrypted, isComplete, failedSchemas, otherSchemas } = report;
+  const { uses, damaged, unencrypted, isComplete, failedSchemas } = report;
   const inState = (state: KeyUse["state"]): readonly KeyUse[] => uses.filter((use) => use.state === state);
   const [old, missing, others] = [inState("old"), inState("missing"), inState("other-consumer")];
   const consumers = others.map(({ consumer }) => consumer);
@@ -136,7 +143,6 @@ function linesOf(report: Report, dryRun: boolean): readonly string[] {
     failedSchemas.length > 0 && `Keep all keys: the command failed in ${named("schema", failedSchemas)}.`,
     freed.length > 0 && `${noData} ${named("key", freed)} any more.`,
     freed.length === 0 && isComplete && `${noData} any key but ${current}.`,
-    otherSchemas.length > 0 && `Not searched: ${named("schema", otherSchemas)}.`,
     (freed.length > 0 || isComplete) &&
       "This command cannot see backups, exports, other schemas or databases, or a replica of your service that still writes with an old key. " +
         "Check these before you destroy a key.",

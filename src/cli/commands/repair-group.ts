@@ -4,6 +4,7 @@ import { fateOf } from "../../store/quarantine/fate.ts";
 import { confirmCount, deciderOf, type DecisionOptions, type Opened } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
+import { sayLeft } from "../output/left.ts";
 import { allEntries } from "../flags/quarantine-filter.ts";
 import { cell, counted, printRows, withRoute } from "../output/table.ts";
 import type { QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";
@@ -35,7 +36,13 @@ export async function repairGroup(
 ): Promise<void> {
   const { group, route, dryRun, json } = options;
   const plan = await planRepairs(opened, { group, route }, changes);
-  if (plan.length === 0) return io.say(`Group ${cell(group)} has no open entries without an id.`);
+  if (plan.length === 0) {
+    io.say(`Group ${cell(group)} has no open entries without an id.`);
+    const named = await allEntries(opened.admin, { group, route }, (row) => row.messageId !== undefined);
+    return sayLeft(io, [
+      named.length > 0 && "Its open entries have ids. Retry them, or repair each by its number.",
+    ]);
+  }
   const good = plan.filter(({ problem }) => problem === undefined);
   const bad = plan.filter(({ problem }) => problem !== undefined);
   const fit = `${counted(good.length, "entry", "entries")} without an id would get one`;

@@ -2,8 +2,9 @@ import { carryOutGiveUp, givenUpLines, planGiveUp } from "../../operate/give-up.
 import { waitingGaps, type WaitingSearch, searchFields } from "../../operate/search-waiting.ts";
 import { confirmAtMost, deciderOf, type DecisionOptions, type Opened } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
-import { refuseMisspelt } from "../flags/named.ts";
+import { doubtUnmatched } from "../flags/unmatched.ts";
 import type { Io } from "../io.ts";
+import { sayDoubts } from "../output/left.ts";
 import { counted } from "../output/table.ts";
 import { printWaiting } from "../output/waiting-rows.ts";
 import { pick } from "../../util/options/option-rules.ts";
@@ -21,12 +22,11 @@ export async function giveUpWaiting(io: Io, opened: Opened, options: GiveUpFlags
     throw new UsageError("--give-up works with one schema. Name it with --schema. --dry-run looks in all.");
   const plan = await planGiveUp(opened, pick(options, searchFields), { atMost: dryRun ? 0 : atMost });
   const { matched: count, examples } = plan.preview;
-  if (count === 0) await refuseMisspelt(io, opened.store, options);
+  if (count === 0) await doubtUnmatched(io, opened, { in: "waiting", filter: options });
   const fit = counted(count, "failed message matches", "failed messages match");
   const refused = "Nothing was quarantined.";
-  const gaps = waitingGaps(plan.preview);
   if (!json && count > 0 && (dryRun || atMost === undefined)) printWaiting(io, examples, undefined);
-  for (const line of gaps) io.say(line);
+  sayDoubts(io, waitingGaps(plan.preview));
   if (count > 0 && (!dryRun || atMost !== undefined))
     await confirmAtMost(io, atMost, { fit, count, verb: "quarantine", refused });
   let result = plan.preview;
@@ -39,5 +39,5 @@ export async function giveUpWaiting(io: Io, opened: Opened, options: GiveUpFlags
   }
   if (json) io.print(JSON.stringify(result));
   for (const line of givenUpLines(result)) io.say(line);
-  if (result.running > 0 || gaps.length > 0) io.end(exitCodes.foundSomething);
+  if (result.running > 0) io.end(exitCodes.foundSomething);
 }

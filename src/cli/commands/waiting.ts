@@ -7,8 +7,9 @@ import { countDelayed, type WaitingFilter, type WaitingRow } from "../../store/q
 import { queueOf } from "../../store/queue/queue-name.ts";
 import { storeCommand, systemUser, withStore, type Opened } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
-import { refuseMisspelt } from "../flags/named.ts";
+import { doubtUnmatched } from "../flags/unmatched.ts";
 import type { Io } from "../io.ts";
+import { doubtsOption, sayDoubts } from "../output/left.ts";
 import { wholeNumber } from "../flags/options.ts";
 import { addQueueOptions, routeFilter } from "../flags/quarantine-filter.ts";
 import { addWaitingFilter } from "../flags/waiting-filter.ts";
@@ -62,7 +63,8 @@ Examples:
   $ inbox waiting --type customer.updated --give-up --at-most 2 --why rollback
 
 Exit code 1: the message to retry is not scheduled.
-Exit code 3: --give-up has left a message, or --text could not search one.`;
+Exit code 3: --give-up has left a message, --text could not search one, or a
+filter names something unknown.`;
 
 /** `inbox waiting`: what is stored and not processed yet. */
 export const waitingCommand = (io: Io): Command =>
@@ -95,6 +97,7 @@ export const waitingCommand = (io: Io): Command =>
     )
     .option("--limit <n>", "the maximum number of lines to print", wholeNumber(1, 1_000), 100)
     .option("--after <position>", "continue after this position")
+    .addOption(doubtsOption("an unknown name in a filter, or payloads that cannot be searched"))
     .action((messageId: string | undefined, options: Options) =>
       withStore(io, options, async (opened) => {
         if (options.giveUp) return giveUpWaiting(io, opened, { ...options, messageId });
@@ -104,8 +107,8 @@ export const waitingCommand = (io: Io): Command =>
         const filter = { ...pick(options, waitingFields), messageId };
         if (!options.retryNow) return list(io, opened, { ...options, messageId });
         if (messageId !== undefined) await refuseSharedId(io, opened, filter);
-        else if ((filter.type || filter.tenant) && (await admin.countWaiting(filter)) === 0)
-          await refuseMisspelt(io, store, filter);
+        else if ((filter.type || filter.tenant || filter.key) && (await admin.countWaiting(filter)) === 0)
+          await doubtUnmatched(io, opened, { in: "waiting", filter });
         const { by = systemUser(io) || "unknown", why = "No reason was given." } = options;
         const retried = await admin.retryNow(filter, { by, why });
         if (options.json) io.print(JSON.stringify({ retried }));
@@ -128,7 +131,8 @@ export const waitingCommand = (io: Io): Command =>
       }),
     );
 
-async function list(io: Io, { admin, store, redaction }: Opened, options: Options): Promise<void> {
+async function list(io: Io, opened: Opened, options: Options): Promise<void> {
+  const { admin, store, redaction } = opened;
   const { limit, after, json, text, since, until } = options;
   const reader = { store, redaction };
   const wanted = { ...pick(options, searchFields), limit, after };
@@ -140,8 +144,9 @@ async function list(io: Io, { admin, store, redaction }: Opened, options: Option
   const gaps = page === undefined ? [] : waitingGaps(page);
   if (rows.length === 0 && gaps.length > 0) io.say("Nothing was found.");
   else printWaiting(io, rows, json);
-  for (const line of [...(await pauseLines(store, rows)), ...gaps]) io.say(line);
-  if (gaps.length > 0) io.end(exitCodes.foundSomething);
+  for (const line of await pauseLines(store, rows)) io.say(line);
+  sayDoubts(io, gaps);
+  if (rows.length === 0) await doubtUnmatched(io, opened, { in: "waiting", filter: wanted, lists: true });
   const next = rows.length === limit ? rows.at(-1)?.position : page?.next;
   if (next !== undefined) io.say(`There may be more: --after ${next}`);
 }

@@ -4,12 +4,10 @@ import { functionsByType } from "../../inbox/handlers/by-type.ts";
 import { toFormat } from "../../message/formats/formats.ts";
 import { refuseUnknown } from "../../operate/known-names.ts";
 import { unknownType } from "../../operate/show-history.ts";
-import { listedNames, type DeclaredKind } from "../../store/explain/listed-names.ts";
-import { isStoredName, type NameKind } from "../../store/explain/stored-name.ts";
+import type { DeclaredKind } from "../../store/explain/listed-names.ts";
 import { schemasBeside } from "../../store/many-schemas/home.ts";
 import { inTime } from "../../store/many-schemas/in-time.ts";
 import type { Store } from "../../store/store.ts";
-import { isSlip } from "../../util/options/unknown-names.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 
@@ -47,26 +45,6 @@ export async function refuseUnknownNames(
     if (!routes.some(({ handler }) => functionsByType(handler).has(type)))
       await refuseUnknownType(store, type, manySchemas);
   if (manySchemas) searched.add(manySchemas);
-}
-
-/** Call it if a change matches nothing, which is usual. Throws `invalid-option` for a type or tenant that is evidently misspelt, or if nothing has `inHistory`. */
-export async function refuseMisspelt(
-  { declared, manySchemas: schemas }: Io,
-  store: Store,
-  { type, tenant }: Partial<Record<"type" | "tenant", string | undefined>>,
-  inHistory: Partial<Record<"key" | "id", string | undefined>> = {},
-): Promise<void> {
-  const routes = Object.values(declared?.definition.routes ?? {});
-  const types = routes.flatMap(({ handler }) => [...functionsByType(handler).keys()]);
-  const tenants = routes.flatMap((route) => route.tenant ?? []);
-  for (const [kind, name] of Object.entries({ type, tenant, ...inHistory }) as [NameKind, string?][]) {
-    const stated = kind === "type" ? types : kind === "tenant" ? tenants : [];
-    if (!name || stated.includes(name)) continue;
-    if (await isStoredName([store], { kind, name, inLedger: false })) continue;
-    const meant = [...stated, ...(await listedNames(store, kind))].find((one) => isSlip(name, one));
-    if (meant !== undefined || kind in inHistory)
-      await refuseUnknown(store, { kind, name, meant }, { schemas, readsIds: true });
-  }
 }
 
 /** Throws a usage error unless the history of some schema has the type. A locked schema must not hold up the others. */

@@ -3,6 +3,7 @@ import { keyGaps, type KeyExplanation, type KeyLine } from "../../operate/explai
 import { historyDenied } from "../../operate/show-history.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
+import { sayLeft } from "./left.ts";
 import { printRows, queueName, withRoute, withTenant, type Value } from "./table.ts";
 import { resendTexts } from "../../operate/explain.ts";
 
@@ -15,7 +16,8 @@ export function printKey(
   const none = `Nothing is stored with the key ${showValue(key, 200)}.`;
   printRows(io, lines, { json, none, cells: withRoute(lines, withTenant(lines, cells)) });
   if (hasMore) io.say("There may be older ones. Raise --limit, or add --tenant or --consumer.");
-  io.say(isHistoryDenied ? historyDenied : keyGaps);
+  if (isHistoryDenied) sayLeft(io, [historyDenied]);
+  else io.say(keyGaps);
   if (lines.some(({ entry }) => entry !== undefined)) io.end(exitCodes.foundSomething);
   // A key is usually in only one of many schemas.
   else if (lines.length === 0 && io.manySchemas === undefined) io.end(exitCodes.failed);

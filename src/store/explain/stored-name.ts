@@ -23,7 +23,7 @@ const ofQueues = (queue: string): string[] =>
   ["waiting", "quarantine", "worker"].map((table) => `inbox.${table} t where t.queue = ${queue}`);
 
 const places = {
-  key: ofMessages("message_key"),
+  key: [...ofMessages("message_key"), inBundles("keys"), ofDecisions("key")],
   type: [...ofMessages("message_type"), inBundles("types"), ofDecisions("type")],
   id: ofIdentities("message_id", "ids"),
   tenant: [...ofIdentities("tenant", "tenants"), ofDecisions("tenant")],

@@ -4,10 +4,8 @@ import type { FingerprintMode } from "../../message/fingerprint.ts";
 import { formerIdentityOf } from "../../message/former-identity.ts";
 import { createIdentityDigest } from "../../message/identity.ts";
 import type { Identity, Message } from "../../message/message.ts";
-import { hexArray, textArray } from "../array.ts";
+import { hexArray } from "../array.ts";
 import { onlyValue, query, type StoreCore } from "../connection.ts";
-import { among } from "../digest-sql.ts";
-import { unkeptTo } from "../queue/route-names.ts";
 import { ignoredDigest, ignoredVersion } from "../ledger/ignored.ts";
 
 /** What a consumer's ledger says about a message. */
@@ -116,42 +114,6 @@ export async function countApplied(
   const rows = await query<{ readonly version: string; readonly messages: number }>(store, countSql, values);
   return Object.fromEntries(rows.map(({ version, messages }) => [version, messages]));
 }
-
-/** Which route a correction is for, among several. Both lists have names as in `waiting.source`. */
-export interface RouteSources {
-  readonly own: readonly string[];
-  /** Those of the routes that cannot share a producer with it. */
-  readonly apart: readonly string[];
-}
-
-/**
- * An id does not name its route, but a history does. Without a history row, a message counts if the correction has met its producer, and
- * no other route can have applied it: that route is `apart`, or has a history of that time.
- */
-const isOfRoute = `coalesce(
-  (select h.source ${among("$4", "text")} from inbox.inbox_history h where h.digest = m.digest),
-  m.processed_at > (select coalesce(max(${unkeptTo}), '-infinity') from inbox.declared_route d
-                     where d.consumer = $1::text and d.source not ${among("$5", "text")})
-  and m.producer = any (array(select distinct c.producer from inbox.ledger c where c.consumer = $2::text)))`;
-
-/** By scans of the ledger. */
-const uncorrectedSql = (condition: string): string => `
-select count(*)::float8 from (
-  select m.tenant, m.producer, m.message_id from inbox.ledger m
-   where m.consumer = $1::text and m.processed_at is not null and m.handler_version in (select unnest($3::text::text[])) and ${condition}
-  except all
-  select m.tenant, m.producer, m.message_id from inbox.ledger m where m.consumer = $2::text and m.processed_at is not null) m`;
-
-/** How many messages these versions of the consumer `of` have applied, and the correction `consumer` has not. With `route`, only those that must be its own. */
-export const countUncorrected = (
-  store: StoreCore,
-  { of, consumer }: { readonly of: string | undefined; readonly consumer: string },
-  versions: readonly string[],
-  route?: RouteSources,
-): Promise<number> => {
-  const lists = (route ? [versions, route.own, [...route.own, ...route.apart]] : [versions]).map(textArray);
-  return onlyValue(query(store, uncorrectedSql(route ? isOfRoute : "true"), [of, consumer, ...lists]));
-};
 
 /** The time of the database. */
 export const databaseTime = (store: StoreCore): Promise<Date> =>

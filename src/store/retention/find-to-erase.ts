@@ -320,15 +320,34 @@ except select m.processed_at from inbox.ledger m left join inbox.inbox_history h
           and m.consumer ${among("$1", "text")} and exists (select ${ofRoutes} and d.history_ms is not null)
         group by 1 having bool_and(h.digest is not null) limit 1`;
 
-/** Whether a search for a key has passed over a response, an error or an effect, because no history has its message. `own`: the consumer's names. */
+/**
+ * By a scan of the attempts. An effect may have another key than its message, and once it has ended, only its destination's history keeps
+ * that key. The effects of the messages that match (`$2`) are erased with them, or listed as doubtful.
+ */
+const answerWithoutKeySql = `
+select 1 as one from inbox.attempt e left join inbox.effect f on f.digest = e.digest
+ where starts_with(e.queue, '>') and ${hasAnswer} and e.producer not in (${otherConsumersSql})
+   and ($3::text is null or e.tenant = $3::text)
+   and not exists (select from unnest($2::text::uuid[]) o (digest)
+                    where o.digest = coalesce(substring(e.message_id from '^([0-9a-f]{32})-[0-9]+$')::uuid, e.digest))
+   and not exists (select from unnest($2::text::uuid[]) o (digest) where o.digest = e.digest)
+   and not exists (select from inbox.ledger m where m.digest ${among("$2")} and m.processed_at = f.requested_at)
+   and not exists (select from inbox.inbox_history h where h.digest = e.digest offset 0)
+   and not exists (select from inbox.waiting w where w.position = f.position and w.digest = e.digest offset 0)
+ limit 1`;
+
+/** Whether a search for a key has passed over a response, an error, an effect or its answer, because no history has the key. `own`: the consumer's names. */
 export async function hasRowsWithoutKey(
   { store, names }: Place,
-  own: readonly string[],
+  { own, tenant }: { readonly own: readonly string[]; readonly tenant: string | undefined },
   found: Matches,
 ): Promise<boolean> {
   const matched = hexArray(digestsOf([...found.messages.values(), ...found.effects.values()]));
   const values = [textArray(names), textArray(own), matched, store.routes?.length === 0];
-  return (await query(store, withoutKeySql, values)).length > 0;
+  if ((await query(store, withoutKeySql, values)).length > 0) return true;
+  return (
+    (await query(store, answerWithoutKeySql, [textArray(names), matched, comparable(tenant)])).length > 0
+  );
 }
 
 /** Yields the effects in the histories of destinations. It leaves out those of other consumers, as `rowsSql` does. */

@@ -5,7 +5,8 @@ import { listStrays } from "../../../src/store/doctor/strays.ts";
 import type { QueueStatus } from "../../../src/store/queue/queue-status.ts";
 import { nextSources } from "../../../src/store/queue/routes.ts";
 import { readSources } from "../../../src/store/queue/read-bodies.ts";
-import { countUncorrected } from "../../../src/store/replay/find-records.ts";
+import { countErased, countUnreplayed } from "../../../src/store/replay/count-unreplayed.ts";
+import { lacksEffects } from "../../../src/store/history/lacks-effects.ts";
 import { findTenantIds } from "../../../src/store/replay/find-tenant-ids.ts";
 import { recallSpared } from "../../../src/store/queue/spared.ts";
 import { putBackRetries, recallRetries } from "../../../src/store/queue/limited-retries.ts";
@@ -44,10 +45,15 @@ export const routeOperations: Operations = {
   },
   "count what a correction has left": ({ store }) =>
     Promise.all(
-      [undefined, { own: ["orders"], apart: [] }].map((route) =>
-        countUncorrected(store, { of: "given-up", consumer: "given-up#fix" }, ["1"], route),
-      ),
+      [false, true].flatMap((hasOthers) => {
+        const route = { sources: ["orders"], hasOthers, namesSender: false, otherProducers: [] };
+        const names = { of: "given-up", consumer: "given-up#fix" };
+        const meant = { ...names, versions: ["1"], from: undefined, until: new Date(), route };
+        return [countUnreplayed(store, meant), countErased(store, meant)];
+      }),
     ),
+  "look for effects that a history lacks": ({ store }) =>
+    lacksEffects(store, { destination: "email", outcome: "sent" }),
   "wait for an earlier message": async ({ inboxWith, admin, column }) => {
     const consumer = "reminded";
     const inbox = inboxWith({

@@ -115,7 +115,20 @@ export const events = {
     begin: (world) => world.fleet.deploy({ takesRefunds: true }),
     command(world): Promise<unknown> {
       const route = world.has("own-routes") ? ["--route", world.release.route] : [];
-      return world.operator.untilDone("history", "apply", ...route, "--at-most", "9", "--why", "refunds");
+      // The cleanup deletes the letters of 70 days ago.
+      const since = world.has("cleanup")
+        ? ["--since", new Date(Date.now() - 60 * 86_400_000).toISOString()]
+        : [];
+      return world.operator.untilDone(
+        "history",
+        "apply",
+        ...route,
+        ...since,
+        "--at-most",
+        "9",
+        "--why",
+        "refunds",
+      );
     },
   },
   "cancel-by-filter": { since: "0.9.0", needs: ["effects"], heldBackBy: outages, command: cancelWrongMails },

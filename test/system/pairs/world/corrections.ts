@@ -52,6 +52,8 @@ async function begin(world: World, name: string): Promise<Correction> {
     ...["--at-most", "999", "--why", "one cent was missing"],
     // The cleanup deletes the letters of 70 days ago.
     ...(world.has("cleanup") ? ["--since", since] : []),
+    // An erased letter cannot be corrected.
+    ...(world.has("erasure", "erasure-by-handler") ? ["--allow-doubts"] : []),
     // The rename gives the former consumer a second route.
     ...(world.has("rename-consumer", "own-routes") ? ["--route", world.release.route] : []),
   ];
