@@ -67,6 +67,8 @@ const final = {
     "The inbox's tables do not exist. Run: npx --no-install inbox migrate. If they were dropped, that command changes nothing and names the ways back.",
   "schema-outdated": "The inbox's tables are older than this release. Run: npx --no-install inbox migrate",
   "schema-newer": "The inbox's tables are newer than this release. Update the package transactional-inbox.",
+  "identity-changed":
+    "A route has another producer, id, tenant or protection than before, so it would apply old messages again. The message has the old value, and the line that accepts the change. See docs/identity.md.",
   "rights-missing":
     "The database role lacks privileges on the inbox's tables. The message says what to grant. See docs/deploying.md.",
   "handler-rejected":

@@ -167,7 +167,8 @@ async function* choose(
     const messages = group.map(({ message }) => message);
     const known = await findKnown(history, messages);
     for (const { message, settled } of group) {
-      if (settled.length > 0 || known.has(message)) counts.known++;
+      if (settled.length > 0 || known.has(message) || notesOf(message)?.wasAppliedElsewhere === true)
+        counts.known++;
       else if (isIgnoredBy(route, route.definition.handler, message)) counts.stillIgnored++;
       else if (isFirst(message)) yield message;
       else counts.known++;

@@ -11,6 +11,7 @@ import {
   aFlag,
   aFunction,
   aListOfTexts,
+  anObjectWith,
   anyOf,
   anything,
   aText,
@@ -26,6 +27,7 @@ import { keptPartsRules, webhookRules } from "../webhooks/webhook-rules.ts";
 import type { ConsumerDefinition } from "./definition.ts";
 import type { MadeDestination, OwnDestination, RouteDestination } from "./destination-definition.ts";
 import { destinationWindow } from "./history-window.ts";
+import { identityParts } from "./identity/route-identity.ts";
 import type { RouteOverrides, Webhook } from "./route-definition.ts";
 import { arePayloadKeys } from "../store/sealer.ts";
 
@@ -111,6 +113,11 @@ export const routeRules: OptionRules<AnyRoute> = {
     refuseInvisible("tenant", tenant);
   },
   formerNames: aListOfTexts,
+  acceptChangeFrom: anObjectWith(
+    Object.fromEntries(
+      identityParts.map((part) => [part, mustBe("a text", (text) => typeof text === "string")]),
+    ),
+  ),
   source: unshown("a function, such as (route) => rabbitmq({ ...route, client, queue })", isFunction),
   webhook: unshown(
     "an object. Call a sender with its options, as in stripe({ secret })",

@@ -75,7 +75,15 @@ export async function historyOfRoute(
   const [names = []] = await lineageOf(store, consumer, home?.store);
   const sender = senderIn(route.definition.webhook) && route.format;
   const keepsIds = (route.options.protect?.kind ?? "ids") === "ids";
-  return { store, home: home?.store, names, sources: route.names, keepsIds, sender };
+  return {
+    store,
+    home: home?.store,
+    names,
+    sources: route.names,
+    keepsIds,
+    sender,
+    aliases: route.format?.producerAliases,
+  };
 }
 
 /** Whether a route ignores a message, as far as that is known before its handler runs. The inbox reports an `ignore` that throws. */

@@ -106,7 +106,8 @@ export async function openReplay(
       `The replay runs as ${name}, whose messages must reach its own handler. Give no other handler.`,
     );
   const route = await openRouteOf(consumer.route(given.route));
-  const { store: all, log, routes } = await openPartsOf(consumer);
+  const { store: all, log, routes, checkIdentities } = await openPartsOf(consumer);
+  await checkIdentities();
   const store = await consumer.store(given.schema);
   if (isSchemaStores(all) && store === all.home)
     throw invalidOption(`${name} has many schemas. Name the schema of a tenant for the replay.`);
@@ -241,6 +242,7 @@ async function storedFor(
       );
   return {
     name: `stored:${given.stored}`,
-    open: () => storedBodies({ ...range, store, home, sources: route.names }),
+    open: () =>
+      storedBodies({ ...range, store, home, sources: route.names, aliases: route.format?.producerAliases }),
   };
 }

@@ -13,6 +13,7 @@ import type { Message } from "../message/message.ts";
 import type { DbOf } from "../orm/db-of.ts";
 import type { DeadLetters } from "./dead-letters.ts";
 import type { Addressed, EffectsOf, RouteOutbox } from "./destination-definition.ts";
+import type { RouteIdentity } from "./identity/route-identity.ts";
 import type { Setup } from "./setup.ts";
 
 /** What a route's handler gets besides its message. `Orm`: the type of your ORM. `Bodies`: each destination or its schema, by name. */
@@ -114,6 +115,11 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
    * A Pub/Sub subscription with message ordering counts as one partition.
    */
   readonly keyless?: "parallel" | undefined;
+  /**
+   * Accepts a change of what decides a duplicate, by the old values: `{ producer: "payments" }`. Copy it from the error `identity-changed`.
+   * Duplicates of earlier messages are then applied again. See docs/identity.md. Default: such a change is refused while old ids are kept.
+   */
+  readonly acceptChangeFrom?: RouteIdentity | undefined;
   /** The tenant of all its messages. If it differs between messages, give the format `tenantFrom` instead. Default: none. */
   readonly tenant?: string | undefined;
   /**

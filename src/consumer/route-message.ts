@@ -1,4 +1,5 @@
 import { ignore, invalidOption } from "../errors.ts";
+import { withStoredProducer } from "../message/producer-aliases.ts";
 import { receive } from "../inbox/calls/receive.ts";
 import type { Given } from "../inbox/given.ts";
 import type { Source } from "../inbox/source.ts";
@@ -70,7 +71,7 @@ export function checkSourceTenant(route: OpenRoute, { tenant }: Source): void {
 
 /** Makes a message from your code the same as its copy from the route's source. Throws `invalid-option` if it contradicts the route. */
 export function forRoute(route: OpenRoute, given: Given): Received {
-  const message = receive(given, ignore);
+  const message = withStoredProducer(receive(given, ignore), route.format?.producerAliases);
   const isAsGiven = isRejected(message) || (route.definition.format ?? route.definition.tenant) === undefined;
   const found = isAsGiven ? partsOf(route, undefined) : partsFound(route, message);
   refuseWrongFields(given, found);

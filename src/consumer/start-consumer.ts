@@ -138,6 +138,7 @@ async function partsOf(opened: OpenConsumer): Promise<Pick<ServiceParts, "receiv
   // The ids and the messages are there, or the ping would have failed. So the service may still work.
   const loss = await findLoss(await home.connect(), home.schema);
   if (loss !== undefined) opened.log.error(loss.message);
+  await opened.checkIdentities();
   await reportStrays(opened);
   return { receivers, runs, relay };
 }

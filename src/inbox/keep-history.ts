@@ -1,3 +1,5 @@
+import { appliedElsewhereHeader } from "../message/applied-elsewhere.ts";
+import { notesOf } from "../message/create-message.ts";
 import { secondIdHeader, secondIdOf } from "../message/id-scope.ts";
 import { credentialHeaders, looksSecret, notKept } from "../message/credential-headers.ts";
 import { hasRouteKey } from "../message/keyless.ts";
@@ -24,7 +26,11 @@ export function historyOf(
 
 function keptIgnored(item: Item, notSecret: readonly string[] | undefined): StoredMessage {
   const [message, secondId] = [kept(item, notSecret), secondIdOf(item.message)];
-  return secondId ? { ...message, headers: { ...message.headers, [secondIdHeader]: secondId } } : message;
+  const marks = {
+    ...(secondId && { [secondIdHeader]: secondId }),
+    ...(notesOf(item.message)?.wasAppliedElsewhere === true && { [appliedElsewhereHeader]: "true" }),
+  };
+  return { ...message, headers: { ...message.headers, ...marks } };
 }
 
 function kept(item: Item, notSecret: readonly string[] | undefined): StoredMessage {

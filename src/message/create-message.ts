@@ -148,6 +148,8 @@ export interface FormatNotes {
   readonly hasHandler?: boolean | undefined;
   /** Set if its handler has returned `ignored(…)`. */
   readonly isDeclined?: boolean | undefined;
+  /** Set if its handler has returned `alreadyApplied()`. */
+  readonly wasAppliedElsewhere?: boolean | undefined;
   /** Whether its sender keeps back the later messages of its key until this one is acknowledged. Quarantine must then keep them back too. */
   readonly sentInOrder?: boolean | undefined;
   /** How often its sender has delivered it, if that sender gives up after a number of deliveries. `unknown`: the sender may do so. */

@@ -2,7 +2,7 @@ import { causes, codeOf, InboxError } from "../errors.ts";
 
 const ownCodes: ReadonlySet<string> = new Set([
   ...["connection-lost", "store-unavailable", "commit-unknown"],
-  ...["schema-missing", "schema-outdated", "schema-newer", "rights-missing"],
+  ...["schema-missing", "schema-outdated", "schema-newer", "rights-missing", "identity-changed"],
 ]);
 
 /** The server is read-only or stopping, or has lost a connection, a resource or its disk. */

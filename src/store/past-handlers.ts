@@ -79,13 +79,14 @@ function watchedBeside({ beside }: Driver): { readonly driver: Driver; close(): 
 
 /** The same store for storing a message, which must not wait for handlers. While the pool is full, it also uses `spare`. */
 export function pastHandlers(store: Store, spare: SpareConnection): Store {
-  const { driver, lanePool } = store;
+  const { driver, lanePool, admission } = store;
   if (driver.beside === undefined) return store;
   return {
     ...store,
-    connect: (timeoutMs) =>
-      isFull(driver) || isFull(lanePool)
-        ? spare.race(store.connect(timeoutMs), driver)
-        : store.connect(timeoutMs),
+    connect(timeoutMs) {
+      if (!isFull(driver) && !isFull(lanePool)) return store.connect(timeoutMs);
+      const first = spare.race(store.connect(timeoutMs), driver);
+      return admission?.own(first) ?? first;
+    },
   };
 }

@@ -1,4 +1,5 @@
 import type { Message } from "../message/message.ts";
+import type { Admission } from "./guard-store.ts";
 import type { StoreCore } from "./connection.ts";
 import type { Driver, DriverConnection } from "./drivers/driver.ts";
 import type { BeginOptions, LaneTransaction } from "./transaction/lane-transaction.ts";
@@ -22,6 +23,8 @@ export interface Store extends StoreCore {
   readonly sealer: StoreCore["sealer"];
   /** @deprecated Internal. */
   connect(timeoutMs?: number): Promise<DriverConnection>;
+  /** @deprecated Internal. Set if a check must pass before the store is used. */
+  readonly admission?: Admission;
   /** @deprecated Internal. Set if `begin` takes its connections from the pool of an ORM. */
   readonly lanePool?: LanePool;
   /** @deprecated Internal. Set for one of many schemas. Puts the pool of an ORM under the same watch as the store's own. */

@@ -86,7 +86,7 @@ for (const transactions of ["own", "shared"] as const)
     const routes = {
       payments: { ...common, handler: pays, ignore: isNewShape },
       customers: { ...common, handler: others },
-      wrapped: { ...common, handler: wrapped },
+      wrapped: { ...common, handler: wrapped, ignore: () => false },
     };
     const consumer = closing(defineConsumer({ ...options, routes }));
     const expected: string[] = [];

@@ -3,7 +3,6 @@ import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type pg from "pg";
 import { z } from "zod";
-import { withOldProducer } from "../../examples/adopting/with-old-producer.ts";
 import {
   defineConsumer,
   formats,
@@ -14,7 +13,6 @@ import {
   type Message,
   type MessageHandler,
   type MessageInput,
-  type Route,
   type RouteDefinition,
 } from "../../src/index.ts";
 import { injected } from "../../src/integrations/nestjs/injected.ts";
@@ -239,35 +237,4 @@ test("it works although the route's handler lacks its providers of NestJS", asyn
   await assert.rejects(route.process(message("a")), { code: "invalid-option", message: /Payments\.credit/ });
   assert.equal((await join(message("a"))).outcome, "applied");
   assert.deepEqual(await bookings(), ["work: a"]);
-});
-
-test("a producer is renamed through a second route, and no warning says that a route skipped a message", async (t) => {
-  const { options, closing, logged, bookings, admin } = await shop(t);
-  const former = (): Route => consumer.route("former");
-  const routes = {
-    orders: { history: "7d", handler: withOldProducer(former, books("orders")) },
-    former: { handler: books("former") },
-  };
-  const consumer = closing(defineConsumer({ ...options, routes }));
-  for (const [id, producers] of [
-    ["old name first", ["payments", "checkout", "payments"]],
-    ["new name first", ["checkout", "payments", "checkout"]],
-  ] as const)
-    for (const producer of producers)
-      assert.equal((await consumer.route("orders").process({ ...message(id), producer })).settle, "ack");
-  await consumer.close();
-  assert.deepEqual(await bookings(), ["orders: old name first", "orders: new name first"]);
-  const { rows } = await admin.listHistory({ consumer: "shop" });
-  assert.deepEqual(
-    rows.map(({ messageId, producer, outcome }) => [messageId, producer, outcome]).toSorted(),
-    [
-      ["new name first", "checkout", "applied"],
-      ["old name first", "checkout", "ignored"],
-      ["old name first", "payments", "applied"],
-    ],
-  );
-  assert.deepEqual(
-    logged.filter((line) => /^(warn|error)/.test(line)),
-    [],
-  );
 });

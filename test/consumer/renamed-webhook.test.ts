@@ -39,6 +39,7 @@ test("a former name gives no path to a route with its own path, and takes none f
       webhook: { ...webhook, path: "/webhooks/payments" },
       format,
       formerNames: ["visa"],
+      ignore: () => false,
       handler: books("cards"),
     },
   };

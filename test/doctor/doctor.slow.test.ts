@@ -112,13 +112,13 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
     await pool.query("update source set lost = tstzrange(now() - interval '5 s', now())");
   },
   "route-refusing": async ({ store }) => {
-    await reportRoutes(store, consumer, [{ source: "github", route: "github", applied: [] }]);
+    await reportRoutes(store, consumer, [{ source: "github", route: "github" }]);
     const refusals = { messages: 10, agoMs: 0, latestMs: Array<number>(10).fill(0) };
     const routes = [{ source: "github", outcome: "refused signature-invalid", ...refusals }] as const;
     await addToTallies(store, consumer, { counts: [], routes });
   },
   "requests-turned-away": async ({ store }) => {
-    await reportRoutes(store, consumer, [{ source: "bank", route: "bank", applied: [] }]);
+    await reportRoutes(store, consumer, [{ source: "bank", route: "bank" }]);
     const routes = [
       { source: "bank", outcome: "unstored paused", messages: 3, agoMs: 0, latestMs: [] },
     ] as const;

@@ -7,7 +7,6 @@ const head = `
   import { defineConsumer, formats, sql } from "transactional-inbox";
   import { z } from "zod";
   import { withOldConsumer } from "./examples/adopting/with-old-consumer.ts";
-  import { withOldProducer } from "./examples/adopting/with-old-producer.ts";
   const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
   const validate = z.object({ amount: z.int() });
   const credit = ({ data }) => sql\`update account set balance = balance + \${data.amount}\`.expecting(1);
@@ -34,29 +33,6 @@ test("a renamed consumer applies each payment once, whichever name gets it first
     }
     await Promise.all([billing.close(), accounting.close()]);
     await pool.end();`;
-  const { stdout, stderr } = await runProgram(t, await exampleDatabase(t), "renamed-consumer", code, {});
+  const { stdout } = await runProgram(t, await exampleDatabase(t), "renamed-consumer", code, {});
   assert.equal(stdout, "ack 5\nack 5\nack 10\nack 10\n");
-  assert.doesNotMatch(stderr, /skipped the message/);
-});
-
-test("a payment is applied once under the old and the new name of its producer, without a warning", async (t) => {
-  const code = `${head}
-    const accounting = defineConsumer({
-      name: "accounting",
-      pool,
-      routes: {
-        payments: { format: "cloudevents", validate, handler: withOldProducer(() => accounting.route("renamed"), credit) },
-        renamed: { validate, handler: credit },
-      },
-    });
-    for (const [producer, id] of [["payments", "1"], ["checkout", "1"], ["checkout", "2"], ["payments", "2"]]) {
-      const headers = { "ce-specversion": "1.0", "ce-source": producer, "ce-id": id, "ce-type": "paid" };
-      const { settle } = await accounting.route("payments").process({ producer, id, headers, json: { amount: 5 } });
-      console.log(settle, await balance());
-    }
-    await accounting.close();
-    await pool.end();`;
-  const { stdout, stderr } = await runProgram(t, await exampleDatabase(t), "renamed-producer", code, {});
-  assert.equal(stdout, "ack 5\nack 5\nack 10\nack 10\n");
-  assert.doesNotMatch(stderr, /skipped the message/);
 });

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
+  alreadyApplied,
   doctor,
-  ignored,
   quarantine,
   retryIn,
   sql,
@@ -20,14 +20,13 @@ type Wrapper = (handler: MessageHandler) => MessageHandler;
 type Bridge<Old> = (old: Old, handler: MessageHandler) => MessageHandler;
 
 const [upsert = "", fillOldTable = "", markCompleted = "", appliedTwice = ""] = statements;
-const withOldTable = loadRecipe("withOldTable") as Wrapper;
+const withOldTable = loadRecipe("withOldTable", { alreadyApplied }) as Wrapper;
 const withUpsert = loadRecipe(
   "withOldTable",
-  { upsert },
+  { upsert, alreadyApplied },
   recipeText("withOldTable").replace(/^const claim = .*/m, "const claim = upsert;"),
 ) as Wrapper;
 const withOldConsumer = loadRecipe("withOldConsumer", { retryIn }) as Bridge<TestRoute>;
-const withOldProducer = loadRecipe("withOldProducer", { ignored }) as Bridge<() => TestRoute>;
 const insert = /^const claim = "(.*)"/m.exec(recipeText("withOldTable"))![1]!;
 
 const messages = Array.from({ length: 90 }, (_, i) => message(`m${i}`, { key: `k${i % 7}` }));
@@ -206,17 +205,6 @@ test("a message whose key is held up under the old name is not stored there", as
   const { settle } = await renamed.process(message("second", { key: "k" }), withOldConsumer(old, pay));
   assert.equal(settle, "retry");
   assert.equal((await pool.query("select from waiting where message_id = 'second'")).rowCount, 0);
-});
-
-test("a producer sends under its old and its new name at the same time", async (t) => {
-  const { inbox, inboxWith, effects, quarantined } = await testInbox(t);
-  await run(inbox, messages.slice(0, 20), pay);
-  const handler = withOldProducer(() => inbox, unreliable());
-  const renamed = messages.map((one) => ({ ...one, producer: "checkout" }));
-  await Promise.all([run(inbox, renamed, handler), run(inboxWith({}), messages.slice(0, 70), handler)]);
-  await drain(inbox, handler);
-  await run(inbox, messages, handler);
-  assert.deepEqual([await effects(), await quarantined()], [eachOnce, []]);
 });
 
 test("the query finds what a rename has applied twice", async (t) => {

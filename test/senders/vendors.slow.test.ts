@@ -147,6 +147,7 @@ test("each of two routes gets a comment that Meta sends to both at different tim
   const route = (name: string) => ({
     webhook: meta({ secret: cases.meta.secret, verifyToken: "token", storeAfterMs: 600_000 }),
     handler: () => void seen.push(name),
+    ignore: () => false,
   });
   const consumer = closing(defineConsumer({ ...options, routes: { a: route("a"), b: route("b") } }));
   for (const [time, name] of (["a", "b", "a", "b"] as const).entries())

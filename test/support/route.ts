@@ -70,7 +70,7 @@ export class TestRoute<Data = unknown, Db = unknown> {
       hasNeighbours: false,
       eventsWithIds: [],
       checkEffect: { destination: nothing, body: (effect) => effect },
-      watch: new RouteWatch([{ name, names, handler: nothing }], log),
+      watch: new RouteWatch([{ name, names }], log),
     };
     // Wrong options throw now.
     this.open(nothing);

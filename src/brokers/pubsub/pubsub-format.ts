@@ -62,6 +62,7 @@ export function pubsubMessageId(options: RequiredProducer & PartOptions): Format
   const producerOf = producerReader(options);
   return withParts(options, {
     name: "pubsub-message-id",
+    identifiedBy: { id: "(the message id of Pub/Sub)" },
     read(delivery) {
       const { body: payload, key, properties, channel } = delivery;
       const id = propertyText(properties, "messageId");

@@ -28,7 +28,7 @@ export const isDocumentFormat = (name: IdentityName): name is DocumentFormatName
   (documentFormatNames as readonly string[]).includes(name);
 
 /** Where messages have their ids. */
-export interface IdentityOptions extends Omit<PartOptions, "tenantFrom" | "typeFrom"> {
+export interface IdentityOptions extends Omit<PartOptions, "tenantFrom" | "typeFrom" | "producerAliases"> {
   readonly identity?: IdentityName;
   readonly producer?: string;
   /** The producer if the format needs one and none is given. */

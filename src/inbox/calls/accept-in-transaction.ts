@@ -10,7 +10,7 @@ import { quarantineReceived } from "../failure/quarantine-received.ts";
 import { ignoringUnstored } from "../handlers/ignoring.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { announce, compareRoutes } from "../report/announce.ts";
+import { announce } from "../report/announce.ts";
 import { reportIfIgnored } from "../report/report-ignored.ts";
 import { join, knownResult, orBusy, quarantinedResult, type JoinedResult } from "./joined-result.ts";
 import { itemToHandle } from "../new-item.ts";
@@ -36,7 +36,6 @@ export async function acceptInTransaction(
   }
   const result = known[0] === undefined ? ({ outcome: "stored" } as const) : knownResult<never>(known[0]);
   announce(context, item, result);
-  compareRoutes(context, item, result);
   return result;
 }
 

@@ -47,6 +47,7 @@ export async function join(
         throw hasCode(error, "25P02") ? aborted(caller) : error;
       },
     );
+    await store.admission?.joined((text, values) => own.query(text, values));
     checked.add(store);
   }
   return joined;

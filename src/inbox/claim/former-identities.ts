@@ -31,14 +31,18 @@ export async function takeFormerIdentities(
       ? []
       : [{ item, identity, digest: identityDigest(name.consumer, identity) }];
   });
-  const digests = formers.map(({ digest }) => digest);
+  // A producer with two names may have an id under each. The message's own name then decides.
+  const isRenamed = ({ item, identity }: (typeof formers)[number]): boolean => identity.id === item.id;
+  const digests = formers.flatMap((one) => (isRenamed(one) ? [one.digest, one.item.digest] : one.digest));
   const known =
     digests.length === 0
       ? new Set()
       : await (joined?.findKnown(digests) ??
           findKnown({ rows: (sql, values) => query(store, sql, values) }, digests));
-  for (const { item, identity, digest } of formers) {
-    if (!known.has(digest) || item.digest === digest) continue;
+  for (const former of formers) {
+    const { item, identity, digest } = former;
+    if (!known.has(digest) || (isRenamed(former) && known.has(item.digest)) || item.digest === digest)
+      continue;
     if (hasSecondId(item) && changeId(context, item, identity.id)) continue;
     inFlight.keepPlace(item);
     Object.assign(item, identity, { digest });

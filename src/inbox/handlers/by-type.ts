@@ -1,4 +1,5 @@
 import { aFunction, anything, checkOptions, mustBe, type Rule } from "../../util/options/option-rules.ts";
+import { property } from "../../message/property.ts";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { invalidOption } from "../../errors.ts";
 import { addNotes, asArrived, notesOf, shownAs, withData } from "../../message/create-message.ts";
@@ -84,17 +85,27 @@ const functionsOf: unique symbol = Symbol.for("transactional-inbox.functions-by-
 
 type Functions = ReadonlyMap<string, unknown>;
 
-/** Returns what stands for the function of each type that a `byType` lists. Other handlers list none. */
-export const functionsByType = (handler: unknown): Functions =>
-  (handler as { readonly [functionsOf]?: Functions })[functionsOf] ?? new Map();
+/** Stands for all types that a handler does not list. */
+export const otherTypes = "\0";
+
+/** Returns what stands for a handler's function for each type. `undefined`: it has none for that type. A plain handler takes all types. */
+export function functionsByType(handler: unknown): Functions {
+  const listed = (handler as { readonly [functionsOf]?: Functions })[functionsOf];
+  if (listed !== undefined || typeof handler === "string") return listed ?? new Map();
+  const own =
+    Object.getPrototypeOf(handler) === Object.prototype ? property(handler, "handleBatch") : handler;
+  // Each call of `injected` makes a new function for the same method.
+  return new Map([[otherTypes, injectionOf(own)?.name ?? own]]);
+}
+
+/** Returns the mark that makes a wrapper count as the handler that it calls. */
+export const standingFor = (handler: unknown): object => ({ [functionsOf]: functionsByType(handler) });
 
 function functionsIn(entries: readonly [string, unknown][], others: unknown): Functions {
   const functions = new Map(functionsByType(others));
   for (const [type, one] of entries) {
-    const handler = typeof one === "function" ? one : (one as TypeDefinition).handler;
-    // Each call of `injected` makes a new function for the same method.
-    const own = functionsByType(handler).get(type) ?? injectionOf(handler)?.name ?? handler;
-    if (!ignoresType(handler, type)) functions.set(type, own);
+    const own = functionsByType(typeof one === "function" ? one : (one as TypeDefinition).handler);
+    functions.set(type, own.get(own.has(type) ? type : otherTypes));
   }
   return functions;
 }

@@ -5,7 +5,7 @@ import type { LaneContext } from "../lane-context.ts";
 import type { Processed } from "../../message/outcome.ts";
 import { isFromOutbox } from "../../store/queue/earlier-messages.ts";
 import { beforeHandler } from "../../store/queue/unapplied.ts";
-import { announce, compareRoutes } from "../report/announce.ts";
+import { announce } from "../report/announce.ts";
 import { notBegun } from "../run/acknowledgements.ts";
 import type { Ending } from "./steps.ts";
 
@@ -15,10 +15,7 @@ export function finish(context: LaneContext, item: Item, processed: Processed): 
   item.processed = processed;
   // Its handler is about to run, and gives it the outcome that counts.
   const isStoredFirst = processed.outcome === "stored" && item.request?.unapplied === beforeHandler;
-  if (processed !== notBegun && !isStoredFirst) {
-    announce(context, item, processed);
-    compareRoutes(context, item, processed);
-  }
+  if (processed !== notBegun && !isStoredFirst) announce(context, item, processed);
   passOutcome(context, item, processed);
 }
 

@@ -1,5 +1,6 @@
 // Carries out a verdict: runs its SQL, or its wait. It gives no message its outcome, and leaves its errors to `decide`.
 import { setTimeout as sleep } from "node:timers/promises";
+import { appliedElsewhere } from "../../message/applied-elsewhere.ts";
 import { InboxError } from "../../errors.ts";
 import { addNotes } from "../../message/create-message.ts";
 import { errorToStore } from "../../message/error-text.ts";
@@ -69,7 +70,7 @@ export async function record(context: LaneContext, verdict: Verdict): Promise<Re
       return { step: { trouble: "hindrance", batch, hindrance: "failed", error: verdict.error } };
     case "ignore":
       item.ignoring = true;
-      addNotes(item.message, { isDeclined: true });
+      addNotes(item.message, { isDeclined: true, wasAppliedElsewhere: verdict.reason === appliedElsewhere });
       logDeclined(context, item, verdict.reason);
       return { next: [batch] };
     case "claim-id":

@@ -68,24 +68,6 @@ export function announce(context: LaneContext, item: Item | undefined, announced
   else if (item?.position !== undefined && codeOf(error) === "log-lost") logTaken(context, item.position.log);
 }
 
-/**
- * Tells the watch of the routes what this one has applied, and what it has left to an earlier copy. `processInTransaction` does not call it,
- * because its work is not the route's handler.
- */
-export function compareRoutes(
-  { settings, tally, role }: LaneContext,
-  item: Item,
-  { outcome, waitsFor }: Announced,
-): void {
-  const { watch, name: route } = settings.route;
-  if (!watch.compares || role === "detour" || item.ignoring === true) return;
-  const { digest, id } = item;
-  const isStoredCopy = outcome === "stored" && waitsFor === undefined;
-  if (outcome === "applied") watch.applied(tally.routeNotes!, route, digest);
-  else if (outcome === "duplicate" || outcome === "superseded" || isStoredCopy)
-    watch.skipped(tally.routeNotes!, digest, { route, id });
-}
-
 /** Names the route at the end of a log line. */
 export const inRoute = ({ settings: { route } }: LaneContext): string => ` [route ${route.name}]`;
 

@@ -6,14 +6,14 @@ import { addToTallies, type RouteCount, type RouteOutcome } from "../../store/ro
 import { addToTally, type OutcomeCount } from "../../store/tally.ts";
 import type { Outcome } from "../../message/outcome.ts";
 import { RouteCounts } from "./route-counts.ts";
-import type { RouteNotes, RouteWatch } from "./route-watch.ts";
+import type { RouteWatch } from "./route-watch.ts";
 
 export interface TallyParts {
   readonly store: StoreCore;
   readonly consumer: string;
   readonly everyMs: number;
   readonly log: Log;
-  /** Missing for a detour. The watch writes and reads its samples whenever the counts are written. */
+  /** Missing for a detour. The watch reports what is new whenever the counts are written. */
   readonly watch?: RouteWatch | undefined;
 }
 
@@ -27,8 +27,6 @@ const forbiddenMs = 600_000;
 
 /** Counts the outcomes of a consumer in this process, and adds them to the table `tally`. */
 export class OutcomeTally {
-  /** What the `watch` has to write and read in this schema. */
-  readonly routeNotes: RouteNotes | undefined;
   readonly #parts: TallyParts;
   readonly #producers = new Map<string, Counts>();
   readonly #lastAt = new Map<Counted, number>();
@@ -43,7 +41,6 @@ export class OutcomeTally {
 
   constructor(parts: TallyParts) {
     this.#parts = parts;
-    this.routeNotes = parts.watch?.notesOf(parts.store, parts.consumer);
   }
 
   add(producer: string, outcome: Counted, messages = 1): void {
@@ -83,7 +80,7 @@ export class OutcomeTally {
 
   /** Writes regularly until `stop` is called. */
   start(): void {
-    if (this.routeNotes?.isReported === false) this.#writing = this.#writing.then(() => this.#syncRoutes());
+    this.#writing = this.#writing.then(() => this.#syncRoutes());
     this.#timer ??= setInterval(() => void this.write(), this.#parts.everyMs).unref();
   }
 
@@ -94,10 +91,7 @@ export class OutcomeTally {
 
   /** Whether a process without a timer should write now. */
   isDue(): boolean {
-    return (
-      (this.routeNotes?.hasFirstCopy === true && !this.#isAway) ||
-      performance.now() - this.#writtenAt >= this.#parts.everyMs
-    );
+    return performance.now() - this.#writtenAt >= this.#parts.everyMs;
   }
 
   /** Adds what was counted since the last time. Never rejects. */

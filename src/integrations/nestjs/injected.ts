@@ -4,6 +4,7 @@ import type { ConsumerChanges } from "../../consumer/definition.ts";
 import type { Addressed, MadeDestination } from "../../consumer/destination-definition.ts";
 import { InboxError, invalidOption } from "../../errors.ts";
 import type { Handler, MessageHandler } from "../../inbox/handler.ts";
+import { standingFor } from "../../inbox/handlers/by-type.ts";
 import { bound, injectionOf, providers, standIn, type Provide } from "../../inbox/handlers/injection.ts";
 
 /** A NestJS application, a testing module or a `ModuleRef`. */
@@ -47,10 +48,10 @@ export function bindProviders<Name extends string, Effects extends Addressed>(
 ): Consumer<Name, Effects> {
   const { routes: given, destinations = {} } = definitionOf(consumer);
   // Routes that share a handler still share it afterwards.
-  const all = Object.values(given).map(({ handler }) => handler as Handler);
-  const handlers = new Map(all.map((handler) => [handler, boundHandler(handler, provide)]));
+  const bind = (handler: Handler): unknown =>
+    Object.assign(boundHandler(handler, provide) as object, standingFor(handler));
   return consumer.with({
-    routes: mapValues(given, (route) => ({ ...route, handler: handlers.get(route.handler as Handler) })),
+    routes: mapValues(given, (route) => ({ ...route, handler: bind(route.handler as Handler) })),
     destinations: mapValues(destinations, (one) => boundDestination(one, provide)),
   } as ConsumerChanges<Effects>);
 }

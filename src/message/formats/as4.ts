@@ -49,6 +49,7 @@ export function as4(options: As4Options = {}): Format {
   const { maxPayloadBytes = 64 * 1024 * 1024 } = options;
   const format: Format = {
     name: "as4",
+    identifiedBy: { id: "(eb:MessageId)", producer: "(the AS4 party)" },
     read(delivery) {
       const reading = readDelivery(delivery, maxPayloadBytes);
       let step = reading.next();

@@ -30,6 +30,7 @@ export function cloudevents(options: PartOptions = {}): Format {
   checkOptions("cloudevents: ", options, partRules);
   return withParts(options, {
     name: "cloudevents",
+    identifiedBy: { id: "(the id of a CloudEvent)", producer: "(the source of a CloudEvent)" },
     identityHeaders: ["ce-id", "ce-source"],
     readsHeaders: [/^(?:ce[-_]|cloudevents_)/],
     read(delivery, maxMessages) {

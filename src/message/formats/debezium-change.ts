@@ -40,6 +40,7 @@ export function debeziumChange(options: PartOptions = {}): Format {
   checkOptions("debeziumChange: ", options, partRules);
   return withParts(options, {
     name: "debezium-change",
+    identifiedBy: { id: "(the position of a change)", producer: "(the connector and table)" },
     fingerprint: {
       by: "json",
       except: ["/source/sequence", "/source/version", "/ts_ms", "/ts_ns", "/ts_us"],

@@ -1,4 +1,5 @@
 import { parseJson } from "../../util/parse-json.ts";
+import { inHeader } from "./identified-by.ts";
 import { producerReader, producerRules, type NamedProducer } from "./producer.ts";
 import { ignored, isFault, readAs, refused, type Format, type RawDelivery, type Why } from "./format.ts";
 import { headerTexts, headerValue, keyText, optionalHeader, type IdRule } from "./header-value.ts";
@@ -39,6 +40,7 @@ export function debeziumOutbox(options: DebeziumOutboxOptions = {}): Format {
   return withParts(options, {
     name: "debezium-outbox",
     readsHeaders: [idHeader, "eventType"],
+    identifiedBy: { id: inHeader(idHeader, idRule) },
     lacksProducer: options.producer === undefined,
     read(delivery) {
       if (isHeartbeat(delivery)) return ignored("a Debezium heartbeat");

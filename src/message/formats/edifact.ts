@@ -59,6 +59,10 @@ export function edifact(options: EdifactOptions = {}): Format {
   });
   const format: Format = {
     name: "edifact",
+    identifiedBy: {
+      id: `(the EDIFACT reference, period ${typeof options.period === "function" ? "by a function" : (options.period ?? "ever")})`,
+      producer: "(the EDIFACT parties)",
+    },
     findsKey: true,
     settings: JSON.stringify([options.period ?? "ever", options.test ?? "ignore"]),
     read(delivery, maxMessages) {

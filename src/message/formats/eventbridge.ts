@@ -1,4 +1,5 @@
 import { readJson } from "../json-document.ts";
+import { inField } from "./identified-by.ts";
 import { checkOptions } from "../../util/options/option-rules.ts";
 import { isFault, malformed, refused, type Format, type Why } from "./format.ts";
 import { joinName } from "./join-name.ts";
@@ -25,6 +26,7 @@ export function eventbridge(options: PartOptions = {}): Format {
   checkOptions("eventbridge: ", options, partRules);
   return withParts(options, {
     name: "eventbridge",
+    identifiedBy: { id: inField("/id"), producer: "(the account and source of EventBridge)" },
     read(delivery) {
       const event = readJson(delivery.body);
       if (typeof event === "string") return malformed(delivery, `The event cannot be read: ${event}.`);

@@ -1,4 +1,5 @@
 import { invalidOption } from "../../errors.ts";
+import { identifiedByFirst } from "./identified-by.ts";
 import { isRejected } from "../message.ts";
 import type { Format, RawDelivery, ReadItem } from "./format.ts";
 import { carryingFingerprint } from "./notes.ts";
@@ -18,6 +19,10 @@ export function firstOf(...given: readonly Format[]): Format {
     identityHeaders: formats.flatMap((format) => format.identityHeaders ?? []),
     readsHeaders: formats.flatMap((format) => format.readsHeaders ?? []),
     idTokens: first.idTokens,
+    identifiedBy: identifiedByFirst(formats),
+    producerAliases: formats.some((one) => one.producerAliases)
+      ? Object.fromEntries(formats.flatMap((one) => Object.entries(one.producerAliases ?? {})))
+      : undefined,
     producer: first.producer,
     ...(formats.some(({ findsTenant }) => findsTenant) && { findsTenant: true }),
     findsKey: formats.some(({ findsKey }) => findsKey),

@@ -1,4 +1,6 @@
 import type { Fault, MessageCandidate } from "../check-message.ts";
+import type { ProducerAliases } from "../producer-aliases.ts";
+import type { IdentifiedBy } from "./identified-by.ts";
 import { receiveMessage, storeText } from "../create-message.ts";
 import type { FingerprintOptions } from "../fingerprint.ts";
 import type { Origin } from "../origin.ts";
@@ -75,6 +77,10 @@ export interface Format {
   readonly identityHeaders?: readonly string[] | undefined;
   /** The other headers that it reads. A route stores them with a webhook. A pattern gets the name in lower case. */
   readonly readsHeaders?: readonly (string | RegExp)[] | undefined;
+  /** Where it finds the id, the producer and the tenant. A route compares this at the start. Default: by a function, which cannot be compared. */
+  readonly identifiedBy?: IdentifiedBy | undefined;
+  /** The option `producerAliases` that it was made with, if any. */
+  readonly producerAliases?: ProducerAliases | undefined;
   /** The option `producer` that it was made with, if any. */
   readonly producer?: string | ((channel: string) => string | undefined) | undefined;
   /** Whether the sender gives an event another identity for each endpoint, so that two webhooks never get the same one. */

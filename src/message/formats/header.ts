@@ -1,4 +1,5 @@
 import { anyOf, anything, checkOptions, mustBe, required } from "../../util/options/option-rules.ts";
+import { inHeader } from "./identified-by.ts";
 import { isFault, readAs, refused, type Format, type Why } from "./format.ts";
 import { headerTexts, type IdRule } from "./header-value.ts";
 import { idHeader as findId } from "./no-id.ts";
@@ -37,6 +38,7 @@ export function header(options: HeaderOptions): Format {
   };
   const format: Format = {
     name: "header",
+    identifiedBy: { id: inHeader(idHeader, idRule) },
     lacksProducer: options.producer === undefined,
     settings: JSON.stringify([options.producer, idRule, options.tenantFrom ?? tenantHeader]),
     identityHeaders: [idHeader],

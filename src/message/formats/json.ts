@@ -1,4 +1,5 @@
 import { invalidOption } from "../../errors.ts";
+import { inField } from "./identified-by.ts";
 import type { Fault } from "../check-message.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { parsePointer } from "../json-pointer.ts";
@@ -54,6 +55,10 @@ export function json(options: JsonOptions): Format {
   let lastRead: JsonDocument | string = "";
   const format: Format = {
     name: "json",
+    identifiedBy: {
+      id: inField(idPath),
+      producer: producerPath === undefined ? undefined : inField(producerPath),
+    },
     lacksProducer: (options.producer ?? producerPath) === undefined,
     settings: JSON.stringify([
       options.producer,

@@ -1,4 +1,6 @@
 import type { Fault } from "../check-message.ts";
+import { someAliases, withStoredProducer, type ProducerAliases } from "../producer-aliases.ts";
+import { identifiedBy } from "./identified-by.ts";
 import { addNotes, changeMessage } from "../create-message.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { isRejected, type Message, type Received, type RejectedMessage } from "../message.ts";
@@ -10,7 +12,7 @@ import { fault, isFault, type Format, type RawDelivery, type ReadItem, type Why 
 import { noId } from "./no-id.ts";
 import { fieldPlace, headerPlace, topicPlace, type Content, type Place } from "./place.ts";
 import { noTimeWarning, withTime } from "./timed.ts";
-import { mapFormat, mapReceived } from "./undecoded.ts";
+import { mapFormat, mapReceived, onceDecoded } from "./undecoded.ts";
 import { carryingFingerprint } from "./notes.ts";
 import { invalidOption } from "../../errors.ts";
 import { anObjectWith, anyOf, anything, type OptionRules } from "../../util/options/option-rules.ts";
@@ -48,6 +50,14 @@ export interface PartOptions {
   readonly timePath?: string | undefined;
   /** The header with the time. */
   readonly timeHeader?: string | undefined;
+  /**
+   * For a producer that renames itself: its old name by its new name, such as `{ checkout: "payments" }`. An event then has the old name
+   * everywhere, whichever name it was sent with. Default: none.
+   *
+   * @remarks
+   * An id that was stored under the new name is recognized too. So each message of that producer costs one more lookup.
+   */
+  readonly producerAliases?: ProducerAliases | undefined;
 }
 
 /** A path or a header is checked when its place is made. */
@@ -60,6 +70,7 @@ export const partRules: OptionRules<PartOptions> = {
   tenantFrom: anObjectWith({ path: anything, header: anything }),
   timePath: anything,
   timeHeader: anything,
+  producerAliases: someAliases,
 };
 
 type Part = "type" | "key" | "tenant" | "time";
@@ -86,7 +97,10 @@ export function withParts(
 ): Format {
   const producer = property(options, "producer") as Format["producer"];
   const named = producer === undefined ? plain : { ...plain, read: plain.read.bind(plain), producer };
-  const format = carryingFingerprint(makesOwnHeaders ? keepingBrokerHeaders(named) : named);
+  const format = withAliases(
+    carryingFingerprint(makesOwnHeaders ? keepingBrokerHeaders(named) : named),
+    options?.producerAliases,
+  );
   const given = options ?? {};
   const places: Places = {
     type: typePlace(given),
@@ -118,12 +132,25 @@ export function withParts(
       ...(format.readsHeaders ?? []),
       ...[type, key, tenant, time].flatMap((one) => one?.header ?? []),
     ],
-    ...(tenant && { findsTenant: true }),
+    ...(tenant && {
+      findsTenant: true,
+      identifiedBy: { ...identifiedBy(format), tenant: tenant.recordedAs },
+    }),
     ...(key && { findsKey: true }),
     ...(type && {
       typeOf: (stored) => textOf(type.text({ ...contentOf(stored), document: () => parsePayload(stored) })),
     }),
   };
+}
+
+function withAliases(format: Format, aliases: ProducerAliases | undefined): Format {
+  if (aliases === undefined) return format;
+  const rename = (items: readonly ReadItem[]): readonly ReadItem[] =>
+    onceDecoded(
+      mapReceived(items, (one) => withStoredProducer(one, aliases)),
+      rename,
+    );
+  return { ...mapFormat(format, rename), producerAliases: aliases };
 }
 
 function typePlace(options: PartOptions): Place | undefined {

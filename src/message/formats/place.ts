@@ -1,4 +1,5 @@
 import type { Fault } from "../check-message.ts";
+import { inField, inHeader } from "./identified-by.ts";
 import type { JsonDocument } from "../json-document.ts";
 import { parsePointer } from "../json-pointer.ts";
 import { refuseOption } from "../../util/options/refuse-option.ts";
@@ -29,6 +30,8 @@ export interface Place {
   readonly quoted: string;
   /** The name of the header, if it is one. */
   readonly header?: string;
+  /** See `IdentifiedBy`. */
+  readonly recordedAs?: string;
   text(content: Content): string | undefined | Fault;
   /** The time as it is written. `undefined` if it is missing or empty, and `""` if it is ambiguous. */
   time(content: Content): string | undefined;
@@ -47,6 +50,7 @@ export function fieldPlace(pointer: string, option: string): Place {
     };
   return {
     name: `the field ${pointer}`,
+    recordedAs: inField(pointer),
     quoted: `the field ${showValue(pointer)}`,
     text: inDocument((document) => jsonField(document, tokens, pointer)),
     time: inDocument((document) => {
@@ -66,6 +70,7 @@ export function headerPlace(name: string, option: string): Place {
     headerValue(delivery?.headers, name, "text or number") ?? headerValue(headers, name);
   return {
     name: `the header ${name}`,
+    recordedAs: inHeader(name),
     quoted: `the header ${showValue(name)}`,
     header: name,
     text,

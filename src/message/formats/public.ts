@@ -11,6 +11,8 @@ export { formatByName as byName, formatNames as names, toFormat } from "./format
 export type { FormatChoice, FormatName, FormatOptions, SourceIdentity } from "./formats.ts";
 export { header, nats, type HeaderOptions } from "./header.ts";
 export type { IdRule } from "./header-value.ts";
+export type { IdentifiedBy } from "./identified-by.ts";
+export type { ProducerAliases } from "../producer-aliases.ts";
 export { json, type JsonOptions } from "./json.ts";
 export type { PartOptions } from "./parts.ts";
 export type { ProducerOption, RequiredProducer } from "./producer.ts";

@@ -26,6 +26,7 @@ export function rabbitmq(options: NamedProducer & PartOptions = {}): Format {
   const producerOf = producerReader(options);
   return withParts(options, {
     name: "rabbitmq",
+    identifiedBy: { id: "(the property message_id)" },
     lacksProducer: options.producer === undefined,
     read(delivery) {
       const producer = producerOf(delivery.channel);

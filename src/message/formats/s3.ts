@@ -29,6 +29,7 @@ export function s3(options: PartOptions = {}): Format {
   checkOptions("s3: ", options, partRules);
   const format: Format = {
     name: "s3",
+    identifiedBy: { id: "(the change of an S3 object)", producer: "(the bucket)" },
     findsKey: true,
     // It is part of the id, and may be padded in another way.
     fingerprint: { by: "json", except: ["/s3/object/sequencer"] },

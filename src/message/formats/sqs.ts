@@ -1,4 +1,5 @@
 import { invalidOption } from "../../errors.ts";
+import { byFunction, inField, type IdentifiedBy } from "./identified-by.ts";
 import { parsePointer } from "../json-pointer.ts";
 import { readJson } from "../json-document.ts";
 import { parseRfc3339 } from "../rfc3339.ts";
@@ -43,6 +44,11 @@ const fromQueue = whyOf(
   "the SQS MessageId, transport-only: it protects only against redelivery by this queue, not if the message is sent again",
 );
 
+const byBroker = ({ producer }: SqsOptions): IdentifiedBy => ({
+  id: "(the id of a CloudEvent, of SNS or of SQS)",
+  producer: `${typeof producer === "string" ? producer : byFunction} (unless a CloudEvent has a source)`,
+});
+
 /** Messages from an SQS queue, sent directly or through SNS. Throws `invalid-option` without `idPath` or `idFrom`. */
 export function sqs(options: SqsOptions): Format {
   checkOptions("sqs: ", options ?? {}, { ...producerRules, idPath: anything, idFrom: anyOf("broker") });
@@ -57,6 +63,7 @@ export function sqs(options: SqsOptions): Format {
   const fromPath = whyOf(`the field ${idPath} of the message, which the producer chose`);
   return withParts(options, {
     name: "sqs",
+    identifiedBy: idPath === undefined ? byBroker(options) : { id: inField(idPath) },
     lacksProducer: options.producer === undefined,
     read(given) {
       const document = readJson(given.body);

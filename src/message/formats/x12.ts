@@ -69,6 +69,7 @@ export function x12(options: X12Options = {}): Format {
   const why = whyOf(unit);
   const format: Format = {
     name: "x12",
+    identifiedBy: { id: `(the X12 ${unit} number)`, producer: "(the X12 parties)" },
     findsKey: true,
     settings: JSON.stringify([unit, test]),
     read(delivery, maxMessages) {

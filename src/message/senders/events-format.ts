@@ -19,6 +19,7 @@ type EventsOf = (delivery: RawDelivery) => VendorEvent | VendorEvent[];
 /** Makes the format of a built-in sender. If `eventsOf` throws, the whole request goes to quarantine. */
 export function eventsFormat(name: string, producer: string, eventsOf: EventsOf): Format {
   return {
+    identifiedBy: { id: `(the ${name} event and its scope)`, producer },
     name,
     findsKey: true,
     read(delivery, maxMessages) {

@@ -1,4 +1,5 @@
 import { formPayload } from "../form-payload.ts";
+import { inHeader } from "../formats/identified-by.ts";
 import { isFault, refused, type Format, type RawDelivery, type Why } from "../formats/format.ts";
 import { headerValue, optionalHeader } from "../formats/header-value.ts";
 import { firstId, readHeaders } from "../formats/id-in-header.ts";
@@ -61,6 +62,10 @@ function formatOf(options: ProducerOption, payloadOfForm: "form" | "json"): Form
   };
   return withParts(options, {
     name: "github",
+    identifiedBy: {
+      id: inHeader("x-github-delivery"),
+      producer: `${options.producer ?? "github"} (with the hook's id)`,
+    },
     findsKey: true,
     idsPerEndpoint: true,
     identityHeaders: ["x-github-delivery", "x-github-hook-id"],

@@ -1,4 +1,5 @@
 import { isFault, refused, type Format, type Why } from "../formats/format.ts";
+import { inHeader } from "../formats/identified-by.ts";
 import { headerValue, optionalHeader } from "../formats/header-value.ts";
 import { firstId, readHeaders } from "../formats/id-in-header.ts";
 import { checkProducerOption, type ProducerOption } from "../formats/producer.ts";
@@ -60,6 +61,10 @@ export function shopifyFormat(options: ProducerOption = {}): Format {
   };
   return withParts(options, {
     name: "shopify",
+    identifiedBy: {
+      id: inHeader("x-shopify-webhook-id"),
+      producer: options.producer ?? inHeader("x-shopify-shop-domain"),
+    },
     findsKey: true,
     idsPerEndpoint: true,
     identityHeaders: ["x-shopify-webhook-id", "x-shopify-shop-domain"],

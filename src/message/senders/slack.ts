@@ -11,8 +11,10 @@ const onlyEvents = "The sender slack does not read slash commands or interaction
 /** Slack's Events API: `X-Slack-Signature: v0=HEX`, HMAC-SHA256 over `v0:time:body`. */
 export const slack: SenderDefinition = {
   name: "slack",
-  format: ({ producer = "slack" }) =>
-    eventsFormat("slack", producer, ({ body }) => {
+  format: ({ producer = "slack" }) => ({
+    // Slack calls one endpoint for each app, and the app is the scope.
+    idsPerEndpoint: true,
+    ...eventsFormat("slack", producer, ({ body }) => {
       const document = readJson(body);
       if (typeof document === "string")
         throw new Error(`The body is not an event of the Events API: ${document}. ${onlyEvents}`);
@@ -30,6 +32,7 @@ export const slack: SenderDefinition = {
         text("event", "channel") ?? text("event", "channel", "id") ?? text("event", "item", "channel");
       return { id, scope, key, type: text("event", "type") };
     }),
+  }),
   verify({ headers, body }, { secret, isFresh }) {
     const time = headers.get("x-slack-request-timestamp");
     const signatures = after("v0=", [headers.get("x-slack-signature") ?? ""]);

@@ -1,4 +1,5 @@
 import { createPublicKey, verify } from "node:crypto";
+import { inHeader, or } from "../formats/identified-by.ts";
 import { invalidOption } from "../../errors.ts";
 import type { Format, RawDelivery, Why } from "../formats/format.ts";
 import { readHeaders } from "../formats/id-in-header.ts";
@@ -88,6 +89,10 @@ export function standardWebhooksFormat(options: ProducerOption = {}): Format {
     time: "none: webhook-timestamp is the attempt's",
   };
   return withParts(options, {
+    identifiedBy: {
+      id: inHeader("webhook-id") + or + inHeader("svix-id"),
+      producer: options.producer ?? "standard-webhooks",
+    },
     name: "standard-webhooks",
     identityHeaders: ["webhook-id", "svix-id"],
     // The producer is never the request's path: it has several spellings, and the signature does not cover it.

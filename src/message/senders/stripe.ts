@@ -1,4 +1,5 @@
 import { readJson, type JsonDocument } from "../json-document.ts";
+import { inField } from "../formats/identified-by.ts";
 import { jsonParts } from "../json-parts.ts";
 import { isFault, malformed, refused, type Format, type Why } from "../formats/format.ts";
 import { eventId } from "../formats/json-field.ts";
@@ -50,6 +51,7 @@ export function stripeFormat(options: ProducerOption = {}): Format {
   checkProducerOption("stripe", options);
   return withParts(options, {
     name: "stripe",
+    identifiedBy: { id: inField("/id"), producer: options.producer ?? "stripe" },
     findsKey: true,
     // It counts the deliveries of the event that are still open.
     fingerprint: { by: "json", except: ["/pending_webhooks"] },

@@ -1,4 +1,6 @@
 import { InboxError } from "../../errors.ts";
+import { appliedElsewhereHeader } from "../../message/applied-elsewhere.ts";
+import { withStoredProducer, type ProducerAliases } from "../../message/producer-aliases.ts";
 import { addNotes, notesOf, receiveMessage, withOrigin } from "../../message/create-message.ts";
 import type { Format } from "../../message/formats/format.ts";
 import { withFormerIdentity } from "../../message/former-identity.ts";
@@ -33,6 +35,8 @@ export interface RouteHistory {
   readonly keepsIds: boolean;
   /** The format of the route's built-in sender, if it has one. */
   readonly sender: Format | undefined;
+  /** Those of the route's format. Rows from before an alias have the other name. */
+  readonly aliases?: ProducerAliases | undefined;
 }
 
 /** A row, as the message that its handler got. */
@@ -116,7 +120,7 @@ export async function openMessage(
       `${what} is encrypted. Give the consumer its key in payloadKeys.`,
     );
   if (body === "damaged") throw new InboxError("payload-damaged", `${what} cannot be decrypted.`);
-  const { [secondIdHeader]: secondId, ...headers } = body.headers;
+  const { [secondIdHeader]: secondId, [appliedElsewhereHeader]: appliedElsewhere, ...headers } = body.headers;
   const parts = { tenant, producer, id, key, type, headers, payload: body.payload };
   const message = withOrigin(
     receiveMessage({ ...parts, time: time === undefined ? undefined : new Date(time) }),
@@ -124,6 +128,7 @@ export async function openMessage(
   );
   if (isRejected(message))
     throw new InboxError("payload-damaged", `${what} cannot be read: ${message.rejected.text}`);
+  if (appliedElsewhere !== undefined) addNotes(message, { wasAppliedElsewhere: true });
   // Only a message with a scope has a second id. Any other has got this header from its producer.
   if (
     secondId !== undefined &&
@@ -135,7 +140,7 @@ export async function openMessage(
 }
 
 async function restore(
-  { names, sender }: RouteHistory,
+  { names, sender, aliases }: RouteHistory,
   entry: HistoryEntry,
   {
     namesakes,
@@ -161,7 +166,7 @@ async function restore(
     history: { consumer: names[0]!, appliedBy, fingerprints },
     copyName: copyNameOf(message, sender),
   });
-  return { row, message, settled };
+  return { row, message: withStoredProducer(message, aliases) as Message, settled };
 }
 
 const isApplied = ({ row }: HistoryEntry): boolean => row.outcome === "applied";

@@ -1,4 +1,5 @@
 import type { Source } from "../../inbox/source.ts";
+import { withStoredProducer, type ProducerAliases } from "../../message/producer-aliases.ts";
 import type { Home } from "../../store/many-schemas/home.ts";
 import { readBodies, type StoredMessage, type StoredRange } from "../../store/queue/read-bodies.ts";
 import type { Store } from "../../store/store.ts";
@@ -10,18 +11,20 @@ export interface StoredBodiesOptions extends StoredRange {
   readonly store: Store;
   /** The schema `inbox`, if the store's schema is one of many. */
   readonly home: Home | undefined;
+  /** Those of the route's format. Messages from before an alias have the other name. */
+  readonly aliases?: ProducerAliases | undefined;
 }
 
 /**
  * A source of the messages that an inbox has stored for a consumer and not applied, oldest first. They stay where they are. A
  * message that is applied while this reads is left out, so read a consumer whose messages are only stored, as an archive.
  */
-export async function storedBodies({ store, home, ...range }: StoredBodiesOptions): Promise<Source> {
+export async function storedBodies({ store, home, aliases, ...range }: StoredBodiesOptions): Promise<Source> {
   const atHome = home && (await storedAtHome(store, range, home));
   return sourceOfParts(`stored:${range.consumer}`, async function* () {
     const own = readBodies(store, range);
     for await (const some of inGroups(atHome ? byTime(own, atHome) : own, 32))
-      yield { messages: some.map(({ received }) => received) };
+      yield { messages: some.map(({ received }) => withStoredProducer(received, aliases)) };
   });
 }
 

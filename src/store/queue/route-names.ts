@@ -107,25 +107,22 @@ select true from inbox.declared_route d
 export const keepsHistory = async (store: StoreCore, queue?: string, route?: string): Promise<boolean> =>
   (await query(store, keepsSql, [queue, route].map(comparable)).catch(noneIfForbidden)).length > 0;
 
-/** By primary key, in one order for all. A row keeps the last 100 digests, of 12 characters each. */
+/** By primary key, in one order for all. See `lacksHistory` for `applied`. */
 const reportSql = `
 insert into inbox.declared_route as d (consumer, source, route, applied, history_ms, history_since, reported_at, turns_away, encrypts)
-select $1::text, r.source, r.route, case when r.history_ms is null then r.applied else rpad(r.applied, 1201) end, r.history_ms,
-       statement_timestamp() - $6::float8 * interval '1 millisecond', statement_timestamp(), r.turns_away::boolean, $8::boolean
-  from unnest($2::text::text[], $3::text::text[], $4::text::text[], $5::text::bigint[], $7::text::int[])
-       as r (source, route, applied, history_ms, turns_away)
+select $1::text, r.source, r.route, case when r.history_ms is null then '' else repeat(' ', 1201) end, r.history_ms,
+       statement_timestamp() - $5::float8 * interval '1 millisecond', statement_timestamp(), r.turns_away::boolean, $7::boolean
+  from unnest($2::text::text[], $3::text::text[], $4::text::bigint[], $6::text::int[]) as r (source, route, history_ms, turns_away)
  order by r.source
 on conflict (consumer, source) do update
    set route = excluded.route, history_ms = coalesce(excluded.history_ms, d.history_ms), reported_at = excluded.reported_at,
-       applied = rpad(left(rtrim(excluded.applied) || rtrim(d.applied), 1200),
-                      case when excluded.history_ms is null then least(length(excluded.applied || rtrim(d.applied)), 1200) else 1201 end),
+       applied = excluded.applied,
        turns_away = coalesce(excluded.turns_away, d.turns_away), encrypts = excluded.encrypts,
        history_since = least(d.history_since, excluded.history_since),
        history_lacked_to = case when ${lacksHistory} then excluded.reported_at else d.history_lacked_to end`;
 
-/** A name of a route, with the short digests of some messages that it has applied. */
+/** A name of a route, with what its process knows about it. */
 export interface RouteReport extends Omit<RouteName, "consumer"> {
-  readonly applied: readonly string[];
   /** How long it keeps its history, in milliseconds. */
   readonly historyMs?: number | undefined;
   /** For how long this process has had the route, in milliseconds. */
@@ -134,7 +131,7 @@ export interface RouteReport extends Omit<RouteName, "consumer"> {
   readonly turnsAway?: boolean | undefined;
 }
 
-/** Records names of routes, and adds to what they have applied. */
+/** Records names of routes. */
 export async function reportRoutes(
   store: StoreCore,
   consumer: string,
@@ -144,7 +141,6 @@ export async function reportRoutes(
     consumer,
     textArray(reports.map(({ source }) => source)),
     textArray(reports.map(({ route }) => route)),
-    textArray(reports.map(({ applied }) => applied.join(""))),
     nullableNumberArray(reports.map(({ historyMs }) => historyMs)),
     reports[0]?.openMs ?? 0,
     nullableNumberArray(
@@ -169,14 +165,3 @@ select distinct route from inbox.declared_route where consumer = $1::text and tu
 /** Reads which routes of a consumer store no webhook during a pause. */
 export const routesThatTurnAway = async (store: StoreCore, consumer: string): Promise<readonly string[]> =>
   (await query<Pick<RouteName, "route">>(store, turningAwaySql, [consumer])).map(({ route }) => route);
-
-/** By primary key. */
-const appliedSql = `
-select source, route, rtrim(applied) as applied from inbox.declared_route where consumer = $1::text and rtrim(applied) <> ''`;
-
-/** Reads what the routes of a consumer have reported as applied, in all processes. */
-export const readApplied = async (store: StoreCore, consumer: string): Promise<readonly RouteReport[]> =>
-  (await query<RouteName & { readonly applied: string }>(store, appliedSql, [consumer])).map((row) => ({
-    ...row,
-    applied: row.applied.match(/.{12}/g) ?? [],
-  }));

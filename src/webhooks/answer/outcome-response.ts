@@ -12,6 +12,7 @@ const passing = [
   "interrupted",
   "handler-deferred",
   "consumer-paused",
+  "identity-changed",
 ];
 
 // A message with one of these would be in quarantine, unless its route stores nothing.

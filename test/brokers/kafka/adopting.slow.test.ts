@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Kafka } from "kafkajs";
-import { defineConsumer, formats, type MessageHandler, type RouteDefinition } from "../../../src/index.ts";
+import {
+  alreadyApplied,
+  defineConsumer,
+  formats,
+  type MessageHandler,
+  type RouteDefinition,
+} from "../../../src/index.ts";
 import { kafka, kafkajs } from "../../../src/kafka.ts";
 import { loadRecipe, recipeText } from "../../inbox/adopting-recipes.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
@@ -10,7 +16,9 @@ import { inboxDatabase } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
 import { testTopic, topicAt } from "./support.ts";
 
-const withOldTable = loadRecipe("withOldTable") as (handler: MessageHandler) => MessageHandler;
+const withOldTable = loadRecipe("withOldTable", { alreadyApplied }) as (
+  handler: MessageHandler,
+) => MessageHandler;
 const partitions = [0, 1, 2, 3];
 
 test("one route shares two topics with an old kafkajs replica that leads the group, and gives them back", async (t) => {

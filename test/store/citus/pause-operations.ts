@@ -10,7 +10,7 @@ const consumer = "halted";
 
 export const pauseOperations: Operations = {
   "pause a route, and find what is stuck beside it": async ({ inboxWith, admin, store }) => {
-    const routes = ["a", "b"].map((name) => ({ consumer, source: name, route: name, applied: [] }));
+    const routes = ["a", "b"].map((name) => ({ consumer, source: name, route: name }));
     await reportRoutes(store, consumer, routes);
     await reportRouteOf(store, { consumer, source: "kafka:a", workerId: "" }, "a");
     for (const source of ["a", "b"])

@@ -40,7 +40,7 @@ import { endSource } from "../../../src/store/sources/retire-source.ts";
 import { activityHistory, addToTally, recentActivity } from "../../../src/store/tally.ts";
 import { forgetHeld, recordUncounted, thinBusy } from "../../../src/store/queue/attempts.ts";
 import { nextWaiting } from "../../../src/store/queue/next-waiting.ts";
-import { readApplied, reportRoutes } from "../../../src/store/queue/route-names.ts";
+import { reportRoutes } from "../../../src/store/queue/route-names.ts";
 import { failingRoutes } from "../../../src/store/queue/failing-routes.ts";
 import { lastAppliedMs } from "../../../src/store/workers/last-applied.ts";
 import { addToTallies } from "../../../src/store/route-tally.ts";
@@ -111,7 +111,7 @@ export const peopleOperations: Operations = {
   },
   "find routes": async ({ admin, store }) => {
     const [consumer, route] = ["accounting", "payments"];
-    await reportRoutes(store, consumer, [{ source: "process", route, applied: ["0123456789ab"] }]);
+    await reportRoutes(store, consumer, [{ source: "process", route }]);
     const refusals = { messages: 5, agoMs: 1, latestMs: [1, 2, 3, 4, 5] };
     const routes = [{ source: "process", outcome: "refused too-large", ...refusals }] as const;
     for (let i = 0; i < 2; i++) await addToTallies(store, consumer, { counts: [], routes });
@@ -119,7 +119,6 @@ export const peopleOperations: Operations = {
       (await admin.routes()).map((row) => [row.refused, row.refusing]),
       await failingRoutes(store, consumer),
       await lastAppliedMs(store, consumer, "unknown"),
-      await readApplied(store, consumer),
       (await admin.routes()).map((row) => row.quarantined),
       (await routeStatus(store, { most: 9 })).map((row) => row.quarantined),
       (await nextWaiting(store, { consumer, route }, 5)).length,

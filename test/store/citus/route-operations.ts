@@ -3,6 +3,16 @@ import { checkEffect } from "../../../src/outbox/check-effect.ts";
 import { groupHistory } from "../../../src/store/quarantine/group-history.ts";
 import { listStrays } from "../../../src/store/doctor/strays.ts";
 import type { QueueStatus } from "../../../src/store/queue/queue-status.ts";
+import { transaction } from "../../../src/store/connection.ts";
+import {
+  hasIds,
+  hasPositions,
+  identityRights,
+  readIdentities,
+  recordIdentities,
+  routesThatApplied,
+  sampleOwners,
+} from "../../../src/store/ledger/route-identities.ts";
 import { nextSources } from "../../../src/store/queue/routes.ts";
 import { readSources } from "../../../src/store/queue/read-bodies.ts";
 import { countErased, countUnreplayed } from "../../../src/store/replay/count-unreplayed.ts";
@@ -37,6 +47,20 @@ export const routeOperations: Operations = {
     await working.stop();
     return (await admin.giveUp({ consumer }, { by: "ann", why: "a test" }, { atMost: 1 })).quarantined;
   },
+  "compare what decides a duplicate": ({ store }) =>
+    transaction(store, async (tx) => {
+      const consumer = "given-up";
+      for (const identity of ["{}", '{"protect":"ids"}'])
+        await recordIdentities(tx, consumer, [{ name: "events", identity, former: "{}" }]);
+      return [
+        await identityRights(tx),
+        await readIdentities(tx, consumer),
+        await hasIds(tx, consumer, { producer: "shop" }),
+        await hasPositions(tx, consumer, "versions"),
+        await sampleOwners(tx, "nobody"),
+        await routesThatApplied(tx, consumer),
+      ];
+    }),
   "quarantine a message with a dead letter": async ({ store, column }) => {
     const letter = (id: string) => checkEffect("lettered", { destination: "dead", id, json: {} }, undefined);
     const name = { consumer: "lettered", handlerVersion: "1" };

@@ -22,6 +22,8 @@ const exempt = [
   /^retention\/(?:erase|erase-found|erase-rows|lock-chain|requested-with|find-effects|stored-effects|find-to-erase|kept-by|measure-ledger|set-window)\.ts/,
   // These read all rows on purpose: after the clock went back, after a restore, to begin a new generation, and for a new producer.
   /^(?:follow_clock|raise_sequences|rotate|sort_effects)\(/,
+  // These run once for a route: at its first start, and when it has changed.
+  /^ledger\/route-identities\.ts/,
   // This lists all pauses, from an index that has nothing else. It runs for people, and when something looks stuck.
   /^queue\/part-pauses\.ts/,
   // These find what a release before 0.4.0 has stored or taken.
