@@ -1,18 +1,10 @@
 import { connectionOver, type Connection } from "./connection.ts";
 import type { DriverConnection } from "./drivers/driver.ts";
 import { homeStore, isSchemaStores, type SchemaStores } from "./many-schemas/schema-stores.ts";
-import type { Store } from "./store.ts";
+import type { Admission, Store } from "./store.ts";
 
 /** Rejects if the store must not be used. `isOwn`: no transaction is open on the connection, so it may commit its own. */
 export type UseCheck = (connection: Connection, isOwn: boolean) => Promise<void>;
-
-/** Lets a check pass before connections that the store has not made itself. */
-export interface Admission {
-  /** Resolves with the connection. If it rejects, it has given the connection back. */
-  own(connecting: Promise<DriverConnection>): Promise<DriverConnection>;
-  /** Checks inside the transaction of a caller. */
-  joined(query: Parameters<typeof connectionOver>[1]): Promise<void>;
-}
 
 /**
  * Returns the same store, which gives out no connection until a check has passed once. The check runs on the connection that was asked

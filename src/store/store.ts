@@ -1,6 +1,5 @@
 import type { Message } from "../message/message.ts";
-import type { Admission } from "./guard-store.ts";
-import type { StoreCore } from "./connection.ts";
+import type { connectionOver, StoreCore } from "./connection.ts";
 import type { Driver, DriverConnection } from "./drivers/driver.ts";
 import type { BeginOptions, LaneTransaction } from "./transaction/lane-transaction.ts";
 
@@ -12,6 +11,14 @@ export interface ConsumerName {
 
 /** What lanes know of the pool that gives them their connections. */
 export type LanePool = Pick<Driver, "pool" | "maxConnections" | "demand" | "brief" | "locksEach">;
+
+/** Runs the check of `guardStore` for a connection that the store has not made itself. */
+export interface Admission {
+  /** Resolves with the connection. If it rejects, it has given the connection back. */
+  own(connecting: Promise<DriverConnection>): Promise<DriverConnection>;
+  /** Checks inside the transaction of a caller. */
+  joined(query: Parameters<typeof connectionOver>[1]): Promise<void>;
+}
 
 // TypeScript cannot hide a member that programs may still read. `@deprecated` makes editors strike it out and list it last.
 

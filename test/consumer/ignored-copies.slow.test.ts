@@ -220,7 +220,7 @@ test("an ignored copy leaves the id free with many schemas, with versions, and i
   const protect = versions({ entity: ({ id }) => id, version: () => 1 });
   const consumers = {
     schemas: closing(defineConsumer({ ...options, routes, schema: () => "tenant_a" })),
-    versions: closing(defineConsumer({ ...options, routes, protect })),
+    versions: closing(defineConsumer({ ...options, name: "prices", routes, protect })),
   };
   for (const [id, consumer] of Object.entries(consumers)) {
     await consumer.route("customers").process(event(id));

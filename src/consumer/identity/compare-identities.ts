@@ -29,6 +29,9 @@ interface Compared extends IdentifiedRoute {
   readonly places: readonly string[];
 }
 
+/** An identity whose ids are looked for, except those of the producer `otherThan`. */
+type Old = RouteIdentity & { readonly otherThan?: string | undefined };
+
 /** Makes the check of a consumer's routes. It rejects with `identity-changed`, and otherwise records what is new. */
 export const compareIdentities =
   (definition: ConsumerDefinition, log: Log): UseCheck =>
@@ -52,7 +55,7 @@ export const compareIdentities =
       hasLedger && seesRoutes
         ? await identitiesInLedger(connection, consumer, { routes, unknown })
         : undefined;
-    const keeps = async (old: RouteIdentity): Promise<boolean> =>
+    const keeps = async (old: Old): Promise<boolean> =>
       hasLedger ? keepsIds(connection, consumer, old) : old.protect !== "idempotent";
     const news: RecordedIdentity[] = [];
     for (const route of routes) {
@@ -96,10 +99,7 @@ const routesOf = (consumer: ConsumerDefinition, rows: readonly RecordedIdentity[
   });
 
 /** Resolves with the identity to which a rollback may return. Rejects with `identity-changed`. */
-async function judge(
-  route: Compared,
-  keeps: (old: RouteIdentity) => Promise<boolean>,
-): Promise<string | undefined> {
+async function judge(route: Compared, keeps: (old: Old) => Promise<boolean>): Promise<string | undefined> {
   const { identity, before, recorded, definition } = route;
   if (before === undefined) return undefined;
   const [was, is] = [JSON.stringify(before), JSON.stringify(identity)];
@@ -108,18 +108,24 @@ async function judge(
   // Replicas with both definitions start in any order, and the older one cannot have a line that accepts the newer.
   const isRollback = recorded?.former === is;
   if (isRollback || changed.every((part) => definition.acceptChangeFrom?.[part] === before[part])) return was;
-  if (await keeps(before)) throw refusal(route, changed);
-  return undefined;
+  if (!(await keeps(before))) return undefined;
+  // A name may take the place of a function or a field that has always given that name.
+  if (changed.join() === "producer" && !(await keeps({ ...before, otherThan: identity.producer })))
+    return was;
+  throw refusal(route, changed);
 }
 
 /** An id does not name its route, so any id of the old producer counts. */
 const keepsIds = (
   connection: Connection,
   consumer: string,
-  { protect, producer }: RouteIdentity,
+  { protect, producer, otherThan }: Old,
 ): Promise<boolean> =>
   protect === "ids"
-    ? hasIds(connection, consumer, { producer: producer && isFixed(producer) ? producer : undefined })
+    ? hasIds(connection, consumer, {
+        producer: producer && isFixed(producer) ? producer : undefined,
+        otherThan,
+      })
     : hasPositions(connection, consumer, protect!);
 
 function refusal({ name, before, identity }: Compared, changed: readonly IdentityPart[]): InboxError {

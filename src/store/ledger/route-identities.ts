@@ -69,14 +69,14 @@ export interface IdOwner {
 const hasIdsSql = `
 select exists (select from inbox.ledger m
                 where m.consumer = $1::text and m.producer = coalesce($2::text, m.producer) and m.tenant = coalesce($3::text, m.tenant)
-                  and m.handler_version <> '${ignoredVersion}')`;
+                  and m.producer is distinct from $4::text and m.handler_version <> '${ignoredVersion}')`;
 
-/** Whether a consumer still has the id of a message that it has applied or stored. */
+/** Whether a consumer still has the id of a message that it has applied or stored. The producer `otherThan` does not count. */
 export const hasIds = (
   connection: Connection,
   consumer: string,
-  { producer, tenant }: IdOwner,
-): Promise<boolean> => onlyValue(connection.rows(hasIdsSql, [consumer, producer, tenant]));
+  { producer, tenant, otherThan }: IdOwner & { readonly otherThan?: string | undefined },
+): Promise<boolean> => onlyValue(connection.rows(hasIdsSql, [consumer, producer, tenant, otherThan]));
 
 /** By the primary keys. */
 const hasPositionsSql = `

@@ -103,6 +103,12 @@ test("a function may change its text", async (t) => {
   await starts({ format: formats.custom((d) => ({ id: String(d.key), producer: "payments" }), "minified") });
 });
 
+test("a name may replace the function that has always returned it", async (t) => {
+  const { starts } = await afterFirstRelease(t, { format: json({ producer: () => "payments" }) });
+  await assert.rejects(starts(renamed), { ...refused, message: /had producer: "\(a function\)"/ });
+  await starts();
+});
+
 test("every way in is refused, and applies nothing", async (t) => {
   const { release, bookings, logged, pool } = await afterFirstRelease(t);
   const route = () => release(renamed).route("pay");

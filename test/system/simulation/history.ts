@@ -153,6 +153,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       keylessInParallel: false,
       keepsNothing: false,
       readsPageToken: false,
+      producerAlias: false,
       producerFunction: false,
       allowsDrops: false,
       plainNats: false,

@@ -26,6 +26,8 @@ export interface Setup {
   readonly readsPageToken?: boolean;
   /** Whether the format's `producer` is a function. */
   readonly producerFunction?: boolean;
+  /** Whether the format gives the producer another name, for which it has an alias. */
+  readonly producerAlias?: boolean;
   /** Whether the quorum queue has a delivery limit, which no history reaches, and its source has `allowDrops`. */
   readonly allowsDrops?: boolean;
   readonly ways: readonly Way[];
@@ -156,6 +158,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
       chance("storesWebhooks", 0.6) && others.includes("http") && webhook !== "github" && !keepsNothing,
     keepsNothing,
     readsPageToken: isNewest && isOwnSender && webhook === "vendor" && chance("readsPageToken", 0.6),
+    producerAlias: isNewest && chance("producerAlias", 0.3),
     producerFunction: isNewest && chance("producerFunction", 0.3),
     allowsDrops: isNewest && broker === "rabbitmq" && queue === "quorum" && chance("allowsDrops", 0.5),
     ways: ["orders", ...others],

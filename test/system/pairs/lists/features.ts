@@ -116,6 +116,16 @@ export const features = {
       since: "0.13.0",
       ownCases: ["repair,history"],
     },
+    "producer-alias": {
+      get route() {
+        const format = formatWith("new-bank", { producerAliases: { "new-bank": "bank" } });
+        return { format, acceptChangeFrom: { producer: "old-bank" } };
+      },
+      needs: ["keep-failed"],
+      excludes: apart("it needs another way in", "type-from-topic", "keyless-parallel", "not-secret"),
+      since: "0.14.0",
+      ownCases: ["repair,history"],
+    },
   },
   secrets: {
     "usual-secrets": {},

@@ -39,8 +39,8 @@ export const posted = new AsyncLocalStorage<Delivery>();
 const principal = ({ headers }: { headers: Headers }) => ({ tenant: headers.get("tenant") ?? tenant });
 const hmac = (text: string): string => createHmac("sha256", secret).update(text).digest("hex");
 const parts = { producer: "bank", idPath: "/letter/id", keyPath: "/letter/key" };
-export const formatWith = (producer: string | (() => string)) =>
-  formats.json({ ...parts, producer, typePath: "/type" });
+export const formatWith = (producer: string | (() => string), more: formats.PartOptions = {}) =>
+  formats.json({ ...parts, producer, typePath: "/type", ...more });
 const format = formatWith(parts.producer);
 const verify = ({ headers }: { headers: Headers }): boolean => headers.get("token") === credential;
 const vendor = defineSender({

@@ -80,6 +80,10 @@ export const formatOf = ({ core }: Product, setup: Setup): ReturnType<typeof for
     idPath: "/id",
     ...partsOf(setup),
     ...(setup.producerFunction === true && { producer: () => producer }),
+    ...(setup.producerAlias === true && {
+      producer: setup.producerFunction === true ? () => "renamed" : "renamed",
+      producerAliases: { renamed: producer },
+    }),
     ...(setup.tenants.length === 0 ? {} : { tenantPath: "/tenant" }),
   });
 
