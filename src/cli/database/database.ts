@@ -7,7 +7,6 @@ import { driverFor } from "../../store/drivers/detect.ts";
 import { connectWhenAwake } from "../../store/drivers/wake-up.ts";
 import { importPackage } from "../../util/import-package.ts";
 import { joinLocalPostgres } from "../../testing/local-postgres/local-postgres.ts";
-import { hasData } from "../../testing/local-postgres/server.ts";
 import type { Io } from "../io.ts";
 import { UsageError } from "../exit-codes.ts";
 import { endPool, loadDriver, type CommandPool, type PoolLimits } from "./load-driver.ts";
@@ -22,11 +21,8 @@ export interface Database {
 }
 
 export interface OpenOptions extends PoolLimits {
-  /**
-   * What to do without DATABASE_URL and PG variables: start a local server, or use one that was started before. `service` is for a command
-   * that acknowledges messages to a sender or a broker. It means `start`, but creates no database with NODE_ENV=production.
-   */
-  readonly local: "start" | "service" | "existing";
+  /** What to do without DATABASE_URL and PG variables: start a local server, or use one that was started before. */
+  readonly local: "start" | "existing";
 }
 
 /** Where `inbox run` keeps its own PostgreSQL, below the working directory. */
@@ -34,7 +30,11 @@ const localDirectory = join(".inbox", "postgres");
 
 const libpqVariables = ["PGHOST", "PGHOSTADDR", "PGPORT", "PGUSER", "PGDATABASE", "PGSERVICE"];
 
-const notNamed =
+/** The variable of the environment that names a database, if any. */
+export const namingVariable = ({ env }: Io): string | undefined =>
+  ["DATABASE_URL", ...libpqVariables].find((name) => env[name]?.trim());
+
+export const notNamed =
   "No database is named. Set DATABASE_URL (postgres://host:5432/name), or PGHOST and the other variables of libpq. Commands do not read .env by themselves.";
 
 /**
@@ -99,12 +99,8 @@ export async function findDatabase(io: Io, local: OpenOptions["local"]): Promise
   });
   const url = io.env["DATABASE_URL"]?.trim();
   if (url) return named(checkedUrl(url));
-  if (libpqVariables.some((name) => io.env[name])) return named();
+  if (namingVariable(io) !== undefined) return named();
   if (local === "existing" && !existsSync(localDirectory)) throw new UsageError(notNamed);
-  if (local === "service" && io.env["NODE_ENV"] === "production" && !hasData(localDirectory))
-    throw new UsageError(
-      `${notNamed} With NODE_ENV=production, a service does not create a database of its own.`,
-    );
   io.say(`No DATABASE_URL: using the PostgreSQL that npm ships, in ${localDirectory}.`);
   keepOutOfGit();
   const { default: pg } = await importPackage<{ readonly default: typeof Pg }>("pg");

@@ -26,6 +26,9 @@ export interface Connected {
   readonly description: string;
 }
 
+/** Whether the consumer makes its pool for the database that a command finds. */
+export const takesUrl = ({ pool }: ConsumerDefinition): boolean => makesPool(pool) && pool.length > 0;
+
 /** The module of a declared consumer. A command finds it in `io.declared`, and the program closes it. */
 export class DeclaredModule {
   readonly path: string;
@@ -84,8 +87,8 @@ export class DeclaredModule {
   /** Makes the module's pool, for the database that the environment names. Later calls return the same. */
   async connect(io: Io, local: OpenOptions["local"], changes: ConsumerChanges = {}): Promise<Connected> {
     if (this.#connected !== undefined) return this.#connected;
-    const { pool, logger = loggerFor(io) } = this.definition;
-    if (makesPool(pool) && pool.length > 0) this.#place ??= await findDatabase(io, local);
+    const { logger = loggerFor(io) } = this.definition;
+    if (takesUrl(this.definition)) this.#place ??= await findDatabase(io, local);
     // A URL without parts leaves all of them to libpq's variables.
     const url = this.#place && (this.#place.url ?? "postgres:///");
     const consumer = this.given.with({ logger, ...changes, url });

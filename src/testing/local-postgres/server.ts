@@ -42,9 +42,6 @@ export const account = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } :
 
 const dataIn = (directory: string): string => join(directory, "data");
 
-/** Whether a directory holds a database. A start that has failed may leave a directory without one. */
-export const hasData = (directory: string): boolean => fs.existsSync(dataIn(directory));
-
 /**
  * Starts PostgreSQL in a directory and creates its data first if there is none. The server listens on 127.0.0.1 only,
  * with a random password, and keeps `fsync` on. Throws `local-postgres` with the server's own words if it cannot start.
