@@ -67,6 +67,9 @@ export interface NatsConsumerInfo {
     readonly max_expires?: number;
     /** After how long without a pull or an acknowledgement the server deletes the consumer, in nanoseconds. */
     readonly inactive_threshold?: number;
+    readonly mem_storage?: boolean;
+    readonly headers_only?: boolean;
+    readonly deliver_policy?: string;
     readonly durable_name?: string;
     readonly deliver_subject?: string;
     readonly filter_subject?: string;

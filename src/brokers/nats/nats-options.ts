@@ -2,7 +2,14 @@ import { invalidOption } from "../../errors.ts";
 import type { Format } from "../../message/formats/format.ts";
 import { toFormat } from "../../message/formats/formats.ts";
 import { aKeyOption, type KeyOption } from "../message-key.ts";
-import { anything, checkOptions, mustBe, required, type Rule } from "../../util/options/option-rules.ts";
+import {
+  aFlag,
+  anything,
+  checkOptions,
+  mustBe,
+  required,
+  type Rule,
+} from "../../util/options/option-rules.ts";
 import { routeRules, type RouteOptions } from "../source-rules.ts";
 import type { NatsJetStream, NatsMessage } from "./jetstream.ts";
 
@@ -19,6 +26,8 @@ export interface NatsOptions extends RouteOptions {
    * `keyHeader` or `keyPath`, because replays and the test kit go by the format. Default: the key that the format finds.
    */
   readonly key?: KeyOption<"subject", NatsMessage> | undefined;
+  /** Whether to read a consumer that may lose messages, such as one with a limit in `max_deliver`. Default false: the source refuses to start. */
+  readonly allowDrops?: boolean | undefined;
 }
 
 /** The checked options. */
@@ -32,6 +41,7 @@ export function natsSettings(options: NatsOptions): NatsSettings {
     stream: required(aNatsName),
     consumer: required(aNatsName),
     key: aKeyOption("subject"),
+    allowDrops: aFlag,
   });
   if (typeof (options.jetstream as Partial<NatsJetStream> | undefined)?.consumers?.get !== "function") {
     throw invalidOption("jetstream must be jetstream(connection) of @nats-io/jetstream.");

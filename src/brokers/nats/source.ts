@@ -1,10 +1,11 @@
-import { InboxError } from "../../errors.ts";
-import type { Intake, Source } from "../../inbox/source.ts";
+import { codeOf, InboxError } from "../../errors.ts";
+import type { Source } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
 import { createItemReader } from "../../message/formats/read-items.ts";
+import { checkConsumer, warnOfConsumer } from "./check-consumer.ts";
 import type { NatsConsumer, NatsConsumerInfo } from "./jetstream.ts";
-import { ackWaitsMs, reportKept } from "./kept.ts";
+import { reportKept } from "./kept.ts";
 import { natsSettings, type NatsOptions, type NatsSettings } from "./nats-options.ts";
 import { NatsSession } from "./nats-session.ts";
 import { tuned } from "../../util/tuning.ts";
@@ -26,7 +27,7 @@ export interface NatsSource extends Source {
 
 /**
  * Takes messages from a durable JetStream pull consumer. Throws `invalid-option`. `start` rejects with `source-failed` if
- * the consumer does not exist or has no explicit acknowledgement.
+ * the consumer does not exist or has no explicit acknowledgement, and with `invalid-option` if it may lose messages.
  *
  * @remarks
  * A message that goes to quarantine gets `term`, which stops further deliveries.
@@ -43,8 +44,15 @@ export function nats(options: NatsOptions): NatsSource {
     format: settings.format,
     tenant: options.tenant,
     lacksKeys: () => options.key === undefined,
+    async check() {
+      await findConsumer(settings).catch((error: unknown) => {
+        // `start` asks again, and reports a consumer that cannot be used.
+        if (codeOf(error) !== "source-failed") throw error;
+      });
+    },
     async start(intake) {
-      const consumer = await findConsumer(settings, intake);
+      const { consumer, info } = await findConsumer(settings);
+      warnOfConsumer(info, intake);
       const isQueue = await reportKept(settings.jetstream, settings.stream, intake);
       session = new NatsSession({ settings, consumer, items, intake, missingConsumerMs, isQueue });
       session.start();
@@ -65,54 +73,19 @@ export function nats(options: NatsOptions): NatsSource {
   };
 }
 
+/** Rejects as `checkConsumer` does, or with `source-failed` if the server does not know the consumer. */
 async function findConsumer(
-  { jetstream, stream, consumer: name }: NatsSettings,
-  intake: Intake,
-): Promise<NatsConsumer> {
+  settings: NatsSettings,
+): Promise<{ consumer: NatsConsumer; info: NatsConsumerInfo }> {
+  const { jetstream, stream, consumer: name } = settings;
   try {
     const consumer = await jetstream.consumers.get(stream, name);
-    checkConsumer(await consumer.info(), intake);
-    return consumer;
+    const info = await consumer.info();
+    await checkConsumer(info, settings);
+    return { consumer, info };
   } catch (error) {
     if (error instanceof InboxError) throw error;
     const text = `Cannot pull from the consumer ${name} of ${stream}: ${errorToLog(error)}`;
     throw new InboxError("source-failed", text, { cause: error });
-  }
-}
-
-/** Warns of settings of the consumer that do harm. Throws `source-failed` if the source cannot work with it. */
-function checkConsumer(info: NatsConsumerInfo, { facts, warn }: Intake): void {
-  const { extendEveryMs } = facts;
-  const { ack_policy, deliver_subject, durable_name, max_deliver = -1, max_expires = 0 } = info.config;
-  if (ack_policy !== "explicit") {
-    const text = `The consumer's ack_policy is ${ack_policy ?? "unknown"}. It must be explicit, so that each message is acknowledged.`;
-    throw new InboxError("source-failed", text);
-  }
-  if (deliver_subject) {
-    throw new InboxError("source-failed", "This is a push consumer. The source needs a pull consumer.");
-  }
-  if (max_expires > 0 && max_expires < 1e9) {
-    throw new InboxError(
-      "source-failed",
-      "The consumer's max_expires is below 1 second, the client's shortest pull. Raise it.",
-    );
-  }
-  if (max_deliver > 0) {
-    warn(
-      `The server will DROP messages: max_deliver is ${max_deliver}, and after so many deliveries a message never comes again, even if ` +
-        "no handler has seen it. Set max_deliver to -1. The inbox counts attempts itself and keeps failed messages.",
-    );
-  }
-  const waitMs = Math.min(...ackWaitsMs(info));
-  if (waitMs < 2 * extendEveryMs) {
-    warn(
-      `The server waits ${waitMs} ms for an acknowledgement, and messages in flight are extended every ${extendEveryMs} ms, so other ` +
-        `consumers may get them too. Raise ack_wait to at least ${3 * extendEveryMs} ms.`,
-    );
-  }
-  if (!durable_name) {
-    warn(
-      "The consumer is not durable. If no process uses it for a while, the server deletes it and forgets its acknowledgements.",
-    );
   }
 }

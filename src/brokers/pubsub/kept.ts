@@ -1,9 +1,9 @@
-import { InboxError } from "../../errors.ts";
+import { InboxError, invalidOption } from "../../errors.ts";
 import type { BrokerFacts, DeadLetterFacts } from "../broker-facts.ts";
 import { connectPublisher, connectSubscriber, disconnect } from "./connect.ts";
 import { checkResource, type PubsubClient } from "./pubsub-client.ts";
 import { failureText } from "./grpc-status.ts";
-import { millisecondsIn, readSubscription, type Subscriber } from "./subscription-api.ts";
+import { millisecondsIn, readSubscription, type Subscriber, type Subscription } from "./subscription-api.ts";
 import { factsOf, nameOf } from "./subscription-facts.ts";
 
 /**
@@ -23,6 +23,21 @@ export async function askPubsub(client: PubsubClient, subscription: string): Pro
   } finally {
     await disconnect(subscriber);
   }
+}
+
+/** Throws `invalid-option` if nothing keeps the subscription's dead letters. An account that may not ask passes. */
+export async function refuseLostDeadLetters(
+  client: PubsubClient,
+  subscriber: Subscriber,
+  subscription: Subscription | undefined,
+): Promise<void> {
+  const topic = subscription?.deadLetterPolicy?.deadLetterTopic;
+  if (!topic || (await deadLetterOf(client, subscriber, topic).catch(() => undefined))?.retentionMs !== 0)
+    return;
+  throw invalidOption(
+    `${subscriber.name} may lose messages. Its dead-letter topic ${topic} has no subscription, and each pause or restart can count as a ` +
+      "delivery. Create a subscription for that topic. To accept the loss, add this to the source: allowDrops: true.",
+  );
 }
 
 /** A dead letter is published anew. It is kept as long as the topic or any of its subscriptions keeps it. */

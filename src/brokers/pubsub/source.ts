@@ -1,11 +1,12 @@
 import { InboxError } from "../../errors.ts";
 import type { Intake, Source } from "../../inbox/source.ts";
 import { createItemReader } from "../../message/formats/read-items.ts";
-import { anything, checkOptions } from "../../util/options/option-rules.ts";
+import { aFlag, anything, checkOptions } from "../../util/options/option-rules.ts";
 import { routeRules, type RouteOptions } from "../source-rules.ts";
 import { connectSubscriber, disconnect } from "./connect.ts";
 import { checkResource, type PubsubClient } from "./pubsub-client.ts";
 import { failureText, hasStatus } from "./grpc-status.ts";
+import { refuseLostDeadLetters } from "./kept.ts";
 import { pubsubFormat } from "./pubsub-format.ts";
 import { PubsubSession } from "./pubsub-session.ts";
 import { readSubscription, type Subscriber, type Subscription } from "./subscription-api.ts";
@@ -17,6 +18,8 @@ export interface PubsubOptions extends RouteOptions {
   readonly client: PubsubClient;
   /** An existing pull subscription, such as `orders` or `projects/shop/subscriptions/orders`. The source does not create or change anything. */
   readonly subscription: string;
+  /** Whether to read a subscription whose dead-letter topic has no subscription, and so drops messages. Default false: the source refuses to start. */
+  readonly allowDrops?: boolean | undefined;
 }
 
 /** The source of a Pub/Sub subscription. */
@@ -50,7 +53,12 @@ const unreachable =
  * acknowledgement.
  */
 export function pubsub(options: PubsubOptions): PubsubSource {
-  checkOptions("pubsub: ", options, { ...routeRules, client: anything, subscription: anything });
+  checkOptions("pubsub: ", options, {
+    ...routeRules,
+    client: anything,
+    subscription: anything,
+    allowDrops: aFlag,
+  });
   const { client, tenant } = options;
   const channel = checkResource(client, "subscription", options.subscription);
   const format = pubsubFormat(options.identity);
@@ -71,6 +79,7 @@ export function pubsub(options: PubsubOptions): PubsubSource {
       subscriber = await connectSubscriber(client, options.subscription);
       try {
         const subscription = await findSubscription(subscriber, intake);
+        if (options.allowDrops !== true) await refuseLostDeadLetters(client, subscriber, subscription);
         if (subscription !== undefined) intake.kept?.([factsOf(subscription)]);
         session = new PubsubSession({ subscriber, subscription, channel, tenant, items, intake });
         session.resume();

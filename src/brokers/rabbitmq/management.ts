@@ -92,6 +92,21 @@ export async function queuesBehind(management: Management, exchange: string): Pr
   return [...queues].sort();
 }
 
+/** Whether an exchange certainly drops all that it gets: it does not exist, or has neither a binding nor an alternate exchange. Never rejects. */
+export async function isDeadEnd(management: Management, exchange: string): Promise<boolean> {
+  try {
+    const answer = await askManagement(management, ["exchanges", exchange]);
+    // A policy may name an alternate exchange too.
+    const mayPassOn =
+      property(property(answer, "arguments"), "alternate-exchange") ?? property(answer, "policy");
+    if (mayPassOn) return false;
+    const bindings = await askManagement(management, ["exchanges", exchange, "bindings", "source"]);
+    return Array.isArray(bindings) && bindings.length === 0;
+  } catch (error) {
+    return property(property(error, "cause"), "status") === 404;
+  }
+}
+
 /** Asks for something in the virtual host: its kind, its name, and perhaps a part of it. */
 async function askManagement(
   management: Management,
@@ -106,5 +121,7 @@ async function askManagement(
   });
   if (response.ok) return response.json();
   await response.body?.cancel();
-  throw new InboxError("source-failed", `The management API answered ${response.status} for ${relative}.`);
+  throw new InboxError("source-failed", `The management API answered ${response.status} for ${relative}.`, {
+    cause: { status: response.status },
+  });
 }

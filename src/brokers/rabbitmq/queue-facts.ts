@@ -1,5 +1,5 @@
 import { errorToLog } from "../../message/error-text.ts";
-import { describeQueue, type QueueDescription } from "./management.ts";
+import { describeQueue, isDeadEnd, type QueueDescription } from "./management.ts";
 import type { RabbitmqSettings } from "./rabbitmq-options.ts";
 
 /**
@@ -39,7 +39,16 @@ export async function findQueueFacts(
   warn: (text: string, cause?: unknown) => void,
 ): Promise<QueueFacts | undefined> {
   try {
-    return management && factsOf(await describeQueue(management, queue), queueFacts);
+    if (management === undefined) return undefined;
+    const description = await describeQueue(management, queue);
+    const facts = factsOf(description, queueFacts);
+    const { type, deadLetterExchange: exchange = "none" } = facts;
+    // With this strategy, the queue keeps a dead letter until it can be routed. The default exchange, "", has no bindings to list.
+    const mayDrop =
+      type === "quorum" && !description.settings("dead-letter-strategy").includes("at-least-once");
+    const isUseless =
+      mayDrop && exchange !== "none" && exchange !== "" && (await isDeadEnd(management, exchange));
+    return isUseless ? { ...facts, deadLetterExchange: "none" } : facts;
   } catch (error) {
     warn(`The management API could not be asked about ${queue}: ${errorToLog(error)}`, error);
     return undefined;
@@ -90,7 +99,7 @@ function adviceFor({ type, deadLetterExchange }: QueueFacts, isFromApi: boolean)
   if (type === undefined)
     return 'The broker does not tell whether this is such a queue. Give the source management, or say what you know, such as queueFacts: { type: "classic" }.';
   const protect =
-    "This is a quorum queue. Give it a dead-letter exchange, or a policy with a delivery-limit of -1.";
+    "This is a quorum queue. Give it a dead-letter exchange to which a queue is bound, or a policy with a delivery-limit of -1.";
   const state = 'state what you did, as in queueFacts: { deliveryLimit: "unlimited" }.';
   if (!isFromApi) return `${protect} Then give the source management, or ${state}`;
   return deadLetterExchange === undefined

@@ -122,11 +122,10 @@ test("a publish answered duplicate: true is published, and the consumer that fai
   assert.equal(await at.held(), 0);
 });
 
-test("a consumer that drops, that waits too short, or that does not acknowledge each message is told of at the start", async (t) => {
-  const at = await testStream(t, { max_deliver: 5, ack_wait: nanos(5_000) });
+test("a consumer that waits too short, or that does not acknowledge each message is told of at the start", async (t) => {
+  const at = await testStream(t, { ack_wait: nanos(5_000) });
   if (at === undefined) return;
   const driven = await drive(t, at);
-  assert.match(driven.warnings.join("\n"), /DROP messages: max_deliver is 5/);
   assert.match(driven.warnings.join("\n"), /waits 5000 ms .* extended every 10000 ms/);
   const all = await testStream(t, { ack_policy: "all" });
   await assert.rejects(drive(t, all!), { code: "source-failed", message: /ack_policy is all/ });

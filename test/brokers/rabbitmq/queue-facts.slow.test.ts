@@ -1,3 +1,4 @@
+import { connect } from "amqplib";
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -85,9 +86,17 @@ test("the management API of a real broker tells the queue's type, limit and dead
   });
   const kept = await queueAt(t, facts, {
     ...{ "x-queue-type": "quorum", "x-delivery-limit": 3 },
-    "x-dead-letter-exchange": "dlx",
+    "x-dead-letter-exchange": limited.queue,
   });
-  assert.equal((await askQueueFacts(management, kept.queue)).deadLetterExchange, "dlx");
+  const exchange = async () => (await askQueueFacts(management, kept.queue)).deadLetterExchange;
+  const connection = await connect(facts.url);
+  onTestEnd(t, () => connection.close());
+  const channel = await connection.createChannel();
+  assert.equal(await exchange(), "none", "the exchange does not exist");
+  await channel.assertExchange(limited.queue, "fanout", { autoDelete: true });
+  assert.equal(await exchange(), "none", "no queue is bound to the exchange");
+  await channel.bindQueue(limited.queue, limited.queue, "");
+  assert.equal(await exchange(), limited.queue);
 
   await assert.rejects(
     drive(t, {

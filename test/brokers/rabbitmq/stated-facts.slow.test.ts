@@ -172,7 +172,7 @@ test("a real queue that a policy protects starts right after it is declared", as
       headers: { authorization: `Basic ${btoa(`${username}:${password}`)}` },
       body: body === undefined ? null : JSON.stringify(body),
     });
-  assert.ok((await policy("PUT", { pattern: queue, definition: { "dead-letter-exchange": "dead" } })).ok);
+  assert.ok((await policy("PUT", { pattern: queue, definition: { "dead-letter-exchange": "" } })).ok);
   onTestEnd(t, async () => void (await policy("DELETE")));
   const at = await queueAt(t, facts, quorum, queue);
   const timing = { statisticsMs: 120_000 };
