@@ -156,6 +156,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       producerAlias: false,
       producerFunction: false,
       allowsDrops: false,
+      statesWindow: false,
       plainNats: false,
       decodesJson: false,
     };

@@ -28,7 +28,7 @@ export interface Setup {
   readonly producerFunction?: boolean;
   /** Whether the format gives the producer another name, for which it has an alias. */
   readonly producerAlias?: boolean;
-  /** Whether the quorum queue has a delivery limit, which no history reaches, and its source has `allowDrops`. */
+  /** Whether the quorum queue or the NATS consumer has a delivery limit, which no history reaches, and its source has `allowDrops`. */
   readonly allowsDrops?: boolean;
   readonly ways: readonly Way[];
   readonly mode: "inline" | "store-first";
@@ -94,6 +94,8 @@ export interface Setup {
   /** Whether each scheduled call has a new consumer, as in a new instance of a function. */
   readonly newInstances: boolean;
   readonly maxElapsedMs: number | undefined;
+  /** Whether the destinations have an `idempotencyWindowMs` of half of `maxElapsedMs`, or of two hours without that. */
+  readonly statesWindow?: boolean;
   /** Whether the destinations have a rate limit, and one for each tenant. */
   readonly rateLimit: boolean;
   /** Whether careless code shares the pool, which then has `pipeline`. Only with `pg`. */
@@ -160,7 +162,10 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     readsPageToken: isNewest && isOwnSender && webhook === "vendor" && chance("readsPageToken", 0.6),
     producerAlias: isNewest && chance("producerAlias", 0.3),
     producerFunction: isNewest && chance("producerFunction", 0.3),
-    allowsDrops: isNewest && broker === "rabbitmq" && queue === "quorum" && chance("allowsDrops", 0.5),
+    allowsDrops:
+      isNewest &&
+      (broker === "nats" || (broker === "rabbitmq" && queue === "quorum")) &&
+      chance("allowsDrops", 0.5),
     ways: ["orders", ...others],
     mode: oneOf("mode", { inline: 2, "store-first": 1 }),
     replicas: chance("replicas", 0.45) ? 2 : 1,
@@ -205,6 +210,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     scheduled,
     newInstances: chance("newInstances", 0.6) && scheduled,
     maxElapsedMs: chance("maxElapsedMs", 0.2) ? 500 : undefined,
+    statesWindow: isNewest && chance("statesWindow", 0.5),
     rateLimit: chance("rateLimit", 0.3),
     neighbour: chance("neighbour", 0.2) && client === "pg",
     from,

@@ -88,6 +88,11 @@ export const features = {
       needs: ["effects"],
       ownCases: ["stripe,resend", "source,failing-destination"],
     },
+    "idempotency-window": {
+      since: "0.14.0",
+      needs: ["effects"],
+      ownCases: ["stripe,many-schemas,failing-destination"],
+    },
   },
   values: {
     "plain-values": {},

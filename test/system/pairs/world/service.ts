@@ -111,6 +111,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
                 receive(world, await throughPlainNats(natsDestination, effect, context))
             : (effect: Effect) => receive(world, effect),
           ...(world.has("sent-history", "resend") && { history: "30d" }),
+          ...(world.has("idempotency-window") && { retry: { idempotencyWindowMs: 7_200_000 } }),
         },
         ...(world.has("renewal") && { customers: customerWebhooks(world.journal) }),
       }),

@@ -13,9 +13,10 @@ export function destinationsOf(
   report: (what: Report) => void,
 ): Record<string, Destination> {
   const { setup, destinationUrl } = start;
+  const idempotencyWindowMs = setup.maxElapsedMs === undefined ? 7_200_000 : setup.maxElapsedMs / 2;
   const options = {
     timeoutMs: setup.callTimeoutMs,
-    retry: retryOf(setup),
+    retry: { ...retryOf(setup), ...(setup.statesWindow === true && { idempotencyWindowMs }) },
     ...(setup.rateLimit && { rateLimit }),
   };
   const headers = { "x-process": String(start.process) };

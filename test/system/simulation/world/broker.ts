@@ -28,10 +28,15 @@ export async function natsBroker(url: string, own: Server<unknown> | undefined):
   const client = jetstream(connection, { timeout: 60_000 });
   return {
     url,
-    async create(name) {
+    async create(name, { allowsDrops }) {
       await manager.streams.add({ name, subjects: [name], storage: own ? "file" : "memory" });
       // What a killed process had in flight comes again after three seconds.
-      await manager.consumers.add(name, { durable_name: "service", ack_policy: "explicit", ack_wait: 3e9 });
+      await manager.consumers.add(name, {
+        durable_name: "service",
+        ack_policy: "explicit",
+        ack_wait: 3e9,
+        max_deliver: allowsDrops === true ? deliveryLimit : -1,
+      });
     },
     publish: (queue, text) => client.publish(queue, text),
     remove: (queue) => manager.streams.delete(queue),
