@@ -121,7 +121,7 @@ async function decidePart(visit: Visit, shown: ShownEntry, sent: Sent | undefine
     canRepair &&
     shown.destination !== undefined &&
     (await mayHaveArrived(store, id)) &&
-    html`<p>This effect may have arrived. Ask its destination before you change the payload.</p>
+    html`<p>This effect may have arrived. Ask its destination before you retry it or change the payload.</p>
 <label class="pick"><input type="checkbox" name="not-arrived"${sent?.form.has("not-arrived") === true && html` checked`}> It has not arrived</label>`;
   const late = code === "late" ? "--late" : undefined;
   const action = link(visit, `entry/${id}`);

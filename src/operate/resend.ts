@@ -147,7 +147,7 @@ const risks = [
 
 const risksOfRenewal = [
   "These effects were not meant to be sent so late, and your program may have acted on their expiry.",
-  "One that has timed out may have arrived. It keeps its idempotency key, but a provider that has forgotten the key will act again.",
+  "One that has timed out may have arrived. It keeps its idempotency key, and goes to quarantine if retry.idempotencyWindowMs has passed.",
   "They go before the effects of their key that still wait, but after those that a relay has sent or taken meanwhile.",
 ];
 

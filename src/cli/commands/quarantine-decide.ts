@@ -36,7 +36,10 @@ const about = {
   retry: `
 A retried entry keeps its place, ahead of waiting messages with the same key. A
 malformed delivery is parsed again with its source's format. Its entry stays
-open until a run or a worker with that format has read it.`,
+open until a run or a worker with that format has read it.
+
+If an effect may have arrived, ask its destination before you retry it. A
+provider that has forgotten the idempotency key will act again.`,
   discard: `
 Discarded messages are never processed, and their redeliveries are still
 recognized. Later messages with the same key continue.`,
