@@ -64,7 +64,7 @@ export function openShop({ pool, schema }: TestDatabase, keys: PayloadKeys = pay
     });
   const route = (name: string, parts?: RouteParts, options?: Options): Route =>
     consumer(name, parts, options).route("main");
-  /** Runs a relay of these destinations for each producer whose effects wait, until `isDone` holds. */
+  /** Runs a relay of these destinations for the producer of `options`, or for each one whose effects wait, until `isDone` holds. */
   async function relayUntil(
     destinations: Destinations,
     isDone: () => boolean | Promise<boolean>,
@@ -75,7 +75,7 @@ export function openShop({ pool, schema }: TestDatabase, keys: PayloadKeys = pay
        union select (producers::text[])[1] from effect_bundle where substr(queue, 2) = any ($1)`,
       [Object.keys(destinations)],
     );
-    const relays = rows.map(({ producer }) =>
+    const relays = (options?.outbox ? [options.outbox] : rows).map(({ producer }) =>
       declare("shop", { ...options, outbox: { producer }, destinations }),
     );
     assert.notEqual(relays.length, 0, "No effect waits.");

@@ -38,12 +38,12 @@ export const since2f2d290d: Readonly<Record<string, (shop: Shop) => Promise<void
     await using open = openKiosk(shop);
     await open.kiosk.route("invoices").process(payment("invoice-2"));
     await open.kiosk.route("invoices").process(payment("invoice-3", { tenant: "acme" }));
-    const effects = await shop.send("letters", 2);
+    const effects = await shop.send("letters", 2, { outbox: { producer: "kiosk" } });
     assert.deepEqual(effects.map(({ id, tenant }) => `${id} for "${tenant}"`).sort(), [
       'reminder for ""',
       'reminder for "acme"',
     ]);
-    assert.equal(await shop.admin.countWaiting({ destination: "letters" }), 0);
+    assert.equal(await shop.admin.countWaiting({ destination: "letters", producer: "kiosk" }), 0);
   },
   async "a stored form, a sender's webhook in quarantine, and a message without a request"(shop) {
     await using open = openKiosk(shop);
