@@ -1,5 +1,5 @@
 import { toFormat } from "../../message/formats/formats.ts";
-import { identifiedBy, inHeader, or } from "../../message/formats/identified-by.ts";
+import { identifiedBy, inHeader, isFixed, or } from "../../message/formats/identified-by.ts";
 import { storedProducer } from "../../message/producer-aliases.ts";
 import type { ConsumerDefinition } from "../definition.ts";
 
@@ -33,10 +33,13 @@ type Route = Pick<ConsumerDefinition["routes"][string], "format" | "webhook" | "
 /** Stands for what the option `principal` returns. */
 export const byPrincipal = "(webhook.principal)";
 
+/** Stands for the tenant that a caller passes to a route without a format. */
+const byCaller = "(your code)";
+
 /** Returns where the messages of a route get their identity, whatever its protection. */
 export function messageIdentityOf({ format: choice, webhook, tenant: stated = "" }: Route): RouteIdentity {
   const tenant = webhook?.principal === undefined ? stated : byPrincipal;
-  if (choice === undefined) return { tenant };
+  if (choice === undefined) return { tenant: tenant || byCaller };
   if (choice === "idempotency-key") return { producer: byPrincipal, id: inHeader(choice), tenant };
   const format = toFormat(choice);
   const found = identifiedBy(format);
@@ -64,6 +67,8 @@ export function changedParts(before: RouteIdentity, now: RouteIdentity): readonl
     const [was, is] = [before[part], now[part]];
     // A fallback that `firstOf` has gained reads only what had no id before.
     if (was === undefined || is === undefined || `${is}${or}`.startsWith(`${was}${or}`)) return false;
+    // A caller may have passed whatever a format finds, or nothing.
+    if ([was, is].includes(byCaller)) return [was, is].some((one) => one !== "" && isFixed(one));
     // Ids are still found under a name that has become an alias.
     if (part === "producer") return !aliases.includes(`${was} as ${is}`);
     return part !== "producerAliases" || was.split(", ").some((one) => one !== "" && !aliases.includes(one));

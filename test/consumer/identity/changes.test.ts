@@ -109,6 +109,13 @@ test("a name may replace the function that has always returned it", async (t) =>
   await starts();
 });
 
+test("a route without a format may get one, but neither a tenant nor another producer", async (t) => {
+  const { starts } = await afterFirstRelease(t, { format: undefined });
+  await assert.rejects(starts({ format: undefined, tenant: "acme" }), refused);
+  await assert.rejects(starts(renamed), refused);
+  await starts();
+});
+
 test("every way in is refused, and applies nothing", async (t) => {
   const { release, bookings, logged, pool } = await afterFirstRelease(t);
   const route = () => release(renamed).route("pay");
