@@ -94,6 +94,9 @@ export interface RetryLimits {
 
 const dayMs = 86_400_000;
 
+/** How long a stored webhook is retried by default. Stripe repeats one for as long. */
+export const webhookPatienceMs: number = 3 * dayMs;
+
 export const retryRules: OptionRules<RetryOptions> = {
   delayMs: aWholeNumber(0, dayMs),
   maxDelayMs: aWholeNumber(0, 7 * dayMs),
@@ -110,7 +113,7 @@ export function retryPolicies(options: RetryOptions, limits: RetryLimits): Retry
   return {
     maxOutageMs,
     hasStatedAttempts: maxAttempts !== undefined,
-    webhookPatienceMs: maxAttempts === undefined ? (maxElapsedMs ?? 3 * dayMs) : 0,
+    webhookPatienceMs: maxAttempts === undefined ? (maxElapsedMs ?? webhookPatienceMs) : 0,
     counted: { ...growth, maxDelayMs, maxAttempts: maxAttempts ?? 5, maxElapsedMs: maxElapsedMs ?? Infinity },
     uncounted: {
       ...growth,

@@ -4,9 +4,8 @@ import { test, type TestContext } from "node:test";
 import * as current from "../../src/index.ts";
 import { shop } from "../consumer/support.ts";
 import { importReleased } from "./build-release.ts";
-import type { Released } from "./releases.ts";
 
-const released = (await importReleased("51baf43b" as Released, ["src/index.ts"])) as typeof current;
+const released = (await importReleased("51baf43b", ["src/index.ts"])) as typeof current;
 const by = { by: "ann", why: "mended" };
 const listed = { keepHeaders: ["x-branch"], keepUrl: { path: false, query: ["account"] } };
 

@@ -11,7 +11,7 @@ export interface Failure {
   readonly isProvenOwn?: boolean;
   /** How often only this message has got 429, if that has used no attempt yet. */
   readonly loneRateLimits?: number;
-  /** Whether it has kept timing out, or getting 429, for all of `maxElapsedMs`. */
+  /** Whether it has kept timing out, or getting 429, for all of `maxElapsedMs`, or is a webhook whose three days are over. */
   readonly isOutOfTime?: boolean;
   /** Whether it could not go to quarantine with its dead letter. It waits for that without a limit. */
   readonly awaitsLetter?: boolean;

@@ -3,6 +3,8 @@ import { InboxError, PermanentError } from "../../errors.ts";
 import { showValue } from "../../util/show-value.ts";
 import { listened, publish } from "../../observe/events.ts";
 import { reasonOf } from "../../observe/reason.ts";
+import { webhookPatienceMs } from "../../queue/retry.ts";
+import { ageOfCopy } from "../../store/queue/webhook-copies.ts";
 import { judgeTimeout } from "../breaker/judge-timeout.ts";
 import { spareIfAllFail, spareIfAllFailAnywhere } from "../breaker/spare.ts";
 import { isQuarantine, isRetryIn } from "../handler.ts";
@@ -56,11 +58,26 @@ export async function judgeFailure(context: LaneContext, setback: Alone): Promis
     return { trouble: "hindrance", batch, hindrance: "failed", error: failure.error };
   if (errorKind === "timeout" || errorKind === "rate-limit")
     failure = await judgeTimeout(context, item, { failure, kind: errorKind });
+  if (await hasOutlastedCopy(context, item, failure))
+    failure = { ...failure, counts: true, isOutOfTime: true };
   const isOver = failure.isOutOfTime === true && !isExcused();
   if (!failure.permanent && !isOver)
     failure = keeper ? inWorker(context, keeper, { item, failure }) : await inCall(context, item, failure);
   const waitsIn = keeper === undefined ? "caller" : waitsInLane(settings, item) ? "lane" : "queue";
   return { trouble: "failure", batch, failure, waitsIn, isOver };
+}
+
+/**
+ * Whether the repeat of a stored webhook has met an outage for all of its three days. A worker counts such failures, but a route that only
+ * has `fetch` has no worker, and each repeat begins that count again.
+ */
+async function hasOutlastedCopy(
+  { store, settings }: LaneContext,
+  item: Item,
+  failure: Failure,
+): Promise<boolean> {
+  if (item.copy === undefined || item.pending !== undefined || causeOf(failure) !== "outside") return false;
+  return (await ageOfCopy(store, item.copy)) >= Math.max(webhookPatienceMs, settings.retry.webhookPatienceMs);
 }
 
 function failureOf(thrown: unknown, kind: ErrorKind): Failure {

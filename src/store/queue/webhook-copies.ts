@@ -69,6 +69,22 @@ export const makeCopy = async (
   sources: readonly string[],
 ): Promise<boolean> => (await query(store, makeCopySql, [hexArray(digests), textArray(sources)])).length > 0;
 
+/** By primary key, and the indexes on digests. A decision about a quarantined webhook begins a new time. */
+const ageSql = `
+select (extract(epoch from statement_timestamp() - greatest(w.stored_at,
+         (select max(q.decided_at) from inbox.quarantine q
+           where (q.digest = $2::text::uuid and q.status || '' = 'retried') or q.repaired_digest = $2::text::uuid))) * 1000)::float8 as ms
+  from inbox.waiting w where w.position = $1::text::bigint`;
+
+/** Resolves with the milliseconds that a copy has waited, or with 0 if it is gone. */
+export async function ageOfCopy(
+  store: StoreCore,
+  { position, digest }: Pick<HeldCopy, "position" | "digest">,
+): Promise<number> {
+  const [row] = await query<{ readonly ms: number }>(store, ageSql, [position, digest]);
+  return row?.ms ?? 0;
+}
+
 const refuseSql = `update inbox.waiting w set refused_with = $2::smallint where ${storedUnder}`;
 
 /** Records the status that the sender of a stored or quarantined webhook gets until it is applied. */

@@ -22,7 +22,13 @@ import { recallSpared } from "../../../src/store/queue/spared.ts";
 import { putBackRetries, recallRetries } from "../../../src/store/queue/limited-retries.ts";
 import { recordLoneTimeout } from "../../../src/store/queue/lone-timeouts.ts";
 import { storedSources } from "../../../src/store/queue/stored-sources.ts";
-import { findPlaces, makeCopy, meetCopy, noteRefusal } from "../../../src/store/queue/webhook-copies.ts";
+import {
+  ageOfCopy,
+  findPlaces,
+  makeCopy,
+  meetCopy,
+  noteRefusal,
+} from "../../../src/store/queue/webhook-copies.ts";
 import { readLines } from "../../../src/store/queue/webhook-lines.ts";
 import { quarantineMessage } from "../../../src/store/quarantine/quarantine-message.ts";
 import { entryOf, stored } from "../support.ts";
@@ -201,6 +207,7 @@ export const routeOperations: Operations = {
       awaited,
       reopened,
       isCopy,
+      await ageOfCopy(store, { position: "0", digest: first!.digest }),
       (await findPlaces(store, [first!.digest])).map((one) => one.refusedWith),
     ];
   },
