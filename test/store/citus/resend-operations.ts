@@ -3,6 +3,7 @@ import { storedSecretsPattern } from "../../../src/message/credential-headers.ts
 import { transaction } from "../../../src/store/connection.ts";
 import { scrubHistory } from "../../../src/store/history/scrub-history.ts";
 import { encrypts } from "../../../src/store/queue/route-names.ts";
+import { dueTimes } from "../../../src/store/effects/due-times.ts";
 import { lastStatuses, lastTried } from "../../../src/store/effects/effect-results.ts";
 import { knownEffects } from "../../../src/store/effects/known-effects.ts";
 import { extendLifetimes } from "../../../src/store/queue/lifetimes.ts";
@@ -92,6 +93,7 @@ export const resendOperations: Operations = {
       queued,
       [...(await lastStatuses(store, [String(digest)]))],
       (await lastTried(store, [String(digest)])) ?? null,
+      [...(await dueTimes(store, [String(digest)])).keys()],
     ];
   },
   "keep effects, resend them, and erase them": async ({ store, schema, pool, admin, column }) => {
