@@ -1,28 +1,27 @@
 import { invalidOption, unlessThrown } from "../errors.ts";
 import { chooseReader, hidesReads, type WithReplicas } from "./drizzle-replicas.ts";
+import { callingHandler } from "./handler-scope.ts";
 import { isInHandler } from "./handler-task.ts";
 import { isJoined, plainOf } from "./joined-mark.ts";
-import { callBefore, hasMethods, missingIn, type DbWork, type OrmKind, type Queries } from "./orm-kind.ts";
+import {
+  callBefore,
+  classOf,
+  hasMethods,
+  missingIn,
+  type DbWork,
+  type OrmKind,
+  type Queries,
+} from "./orm-kind.ts";
 import { pgClientOn } from "./pg-client-on.ts";
 import { ifConfigured } from "./pg-pool.ts";
 import { postgresJs, postgresJsOn, type PostgresJs } from "./postgres-js-on.ts";
-import { classOf, families } from "./watch-family.ts";
 
 interface Session {
   /** A pool or client of `pg`, or of postgres.js. */
   readonly client: object;
-  readonly logger?: object;
   readonly dialect?: object;
   readonly schema?: object;
-  prepareQuery(query: { readonly sql: string; readonly params: readonly unknown[] }): object;
   transaction(work: DbWork<Database>): Promise<void>;
-}
-
-/** A prepared statement of Drizzle 0.x. */
-interface Prepared {
-  readonly client?: object;
-  readonly logger?: object;
-  readonly queryString?: string;
 }
 
 interface Database extends WithReplicas<Database> {
@@ -68,25 +67,11 @@ export const drizzle: OrmKind<Database, Database> = {
   },
   watch(db, calls) {
     const { session } = db._;
-    // Statements that were prepared earlier have the session's logger and client. A second database on the pool has another logger.
-    const strays = (text: string, client?: object): void => {
-      if (client === plainOf(session.client)) calls.strays(text);
-    };
-    families.add(session.logger, { ...calls, strays });
-    families.callBefore<Prepared>(classOf(session.prepareQuery({ sql: "", params: [] })), "execute", (own) =>
-      families.strays(own.logger, own.queryString ?? "", own.client),
-    );
-    // The sessions of its other transactions have its dialect.
-    families.add(session.dialect, calls);
-    families.callBefore<Session>(classOf(session), "prepareQuery", (own, [query]) => {
-      if (!("ofInbox" in Object(own.client) || isJoined(own.client)))
-        families.strays(own.dialect, (query as { sql: string }).sql);
-    });
-    callBefore(session, "prepareQuery", () => isJoined(session.client) || calls.borrows());
-    callBefore(session, "transaction", () => isJoined(session.client) || calls.leaves());
+    for (const name of ["prepareQuery", "transaction"])
+      callBefore(session, name, () => isJoined(session.client) || calls.borrows());
     chooseReader(db, () => {
       if (isJoined(session.client)) return isInHandler();
-      calls.strays("select");
+      callingHandler(db)?.strays();
       return false;
     });
   },
@@ -124,11 +109,10 @@ function driverOf(session: Session): "pg" | "postgres" {
 
 /** The same session with another client, whatever else the installed version keeps in it. */
 function sessionOn({ _: { session } }: Database, tx: Queries, begun: boolean): Session {
-  const client: object & { ofInbox?: true } =
+  const client =
     typeof session.client === "function"
       ? begunAlready(postgresJsOn(plainOf(session.client) as PostgresJs, tx))
       : pgClientOn(tx, begun);
-  client.ofInbox = true;
   return Object.assign(Object.create(classOf(session)) as Session, session, { client });
 }
 

@@ -18,12 +18,8 @@ export interface HandlerWatch {
   touches(call?: DbCall): void;
   /** Called before the ORM sends a statement in the handler's transaction. Throws if it must not. May ask for the answer. */
   sends(text: string): Answered | void;
-  /** Called before the ORM takes a connection outside the handler's transaction. Throws if it must not. */
-  leaves(): void;
-  /** Called when the ORM asks its pool for another connection. */
-  borrows?(): void;
-  /** Called before a statement is sent outside the handler's transaction. Throws if it must not be. */
-  strays(text: string): void;
+  /** Called when the handler uses the ORM outside its transaction. */
+  strays(): void;
 }
 
 interface Scope {

@@ -3,6 +3,31 @@ import { InboxError } from "../errors.ts";
 import { tasks, type HandlerWatch } from "./handler-scope.ts";
 import type { Queries } from "./orm-kind.ts";
 
+/** A statement that may write, and that a handler sends outside its transaction. */
+export interface OutsideStatement {
+  readonly text: string;
+  /** Its pool or client. Missing for the consumer's own ORM. */
+  readonly sender?: object;
+  /** How its caller gets the answer. */
+  readonly answer: "promise" | "callback" | "none";
+  /** An error whose stack has the line that built it, if that is not the current call. */
+  readonly trace?: unknown;
+  /** Sends a read where the statement would go, and resolves with its first row. */
+  readonly ask?: (sql: string) => Promise<object | undefined>;
+  /** Whether to ask even if the answer is known. */
+  readonly alwaysAsks?: boolean;
+}
+
+/** Takes note of what a handler does outside its transaction. */
+export interface OutsideWatch {
+  /** The handler asks a pool for a connection. Default: the pool of its ORM. */
+  borrows(pool?: object): void;
+  /** Whether a statement needs a verdict before it is sent. */
+  suspects(text: string, sender: object | undefined): boolean;
+  /** Rejects if the statement must not be sent. It looks at who awaits its promise, so give that only one listener. */
+  judge(statement: OutsideStatement): Promise<void>;
+}
+
 /** One call of a handler, as joined clients and the importable `afterCommit` see it. */
 export interface HandlerRun {
   /** `ended`: the handler has succeeded, and its transaction is still open. */
@@ -12,6 +37,8 @@ export interface HandlerRun {
   readonly tx: Queries & Pick<HandlerWatch, "isRefused" | "nextTick">;
   /** The transaction, if the ORM has opened it. */
   readonly ormTransaction: object | undefined;
+  /** Missing once it has committed, and if the transaction is its caller's. */
+  readonly outside?: OutsideWatch | undefined;
   /** How many transactions of joined clients have begun in it, and have not ended. */
   openTransactions: number;
   /** Throws unless the consumer's `orm` has this source. See `OrmKind.sourceOf`. */

@@ -1,8 +1,8 @@
-import { followCalls } from "./follow-calls.ts";
 import { outsideHandlers } from "./handler-scope.ts";
 import { isJoined } from "./joined-mark.ts";
 import { followKnexClient } from "./knex-nesting.ts";
 import {
+  callBefore,
   hasMethods,
   hasSettings,
   missingIn,
@@ -11,7 +11,6 @@ import {
   type OwnConnections,
 } from "./orm-kind.ts";
 import { pgClientOn } from "./pg-client-on.ts";
-import { classOf, families } from "./watch-family.ts";
 
 export interface Knex {
   readonly isTransaction?: boolean;
@@ -31,7 +30,6 @@ interface Pool {
   readonly max: number;
   numUsed(): number;
   numPendingAcquires(): number;
-  on?(event: "acquireSuccess", listener: (event: number, connection: object) => void): void;
 }
 
 interface PgClient {
@@ -77,21 +75,7 @@ export const knex: OrmKind<Knex, Knex> = {
       get: () => (committed ??= new Promise((resolve) => afterCommit(resolve))),
     });
   },
-  watch({ client }, calls) {
-    followCalls(client, "acquireConnection", () => (isJoined(client) ? undefined : calls.awaitsConnection()));
-    families.add(client, calls);
-    // `withUserParams` makes another client on the same pool. The client of a transaction has no pool, so the
-    // connection is noted.
-    const taken = new WeakSet<object>();
-    client.pool?.on?.("acquireSuccess", (_event, connection) => {
-      if (!taken.has(connection)) families.add(connection, calls);
-      taken.add(connection);
-    });
-    families.callBefore<object>(classOf(client), "_query", (self, args) => {
-      const [connection, { sql }] = args as [object, { readonly sql: string }];
-      if ("ofInbox" in connection) return;
-      families.strays(families.has(self) ? self : connection, sql, connection);
-    });
-  },
+  watch: ({ client }, { borrows }) =>
+    callBefore(client, "acquireConnection", () => isJoined(client) || borrows()),
   transaction: (db, work) => db.transaction(work),
 };

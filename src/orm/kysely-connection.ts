@@ -14,7 +14,6 @@ export interface Answer {
 
 /** Kysely's `DatabaseConnection`. */
 export interface Connection {
-  readonly ofInbox?: true;
   executeQuery(query: CompiledQuery): Promise<Answer>;
   streamQuery(query: CompiledQuery): AsyncIterable<Answer>;
 }
@@ -33,7 +32,6 @@ export function kyselyConnectionOn(tx: Queries): Connection {
     async *streamQuery(query) {
       yield await connection.executeQuery(query);
     },
-    ofInbox: true,
   };
   return connection;
 }

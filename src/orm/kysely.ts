@@ -2,7 +2,6 @@ import { isJoined } from "./joined-mark.ts";
 import { kyselyConnectionOn, type Answer, type CompiledQuery, type Connection } from "./kysely-connection.ts";
 import { hasMethods, missingIn, type DbWork, type OrmKind } from "./orm-kind.ts";
 import { replaceMethod } from "./replace-method.ts";
-import { classOf, families } from "./watch-family.ts";
 
 export interface Executor {
   /** The same for all objects that are derived from one database. */
@@ -60,27 +59,10 @@ export const kysely: OrmKind<Kysely, Kysely> = {
   sourceOf: (db) => db.getExecutor().adapter,
   watch(db, calls) {
     const executor = db.getExecutor();
-    families.add(executor.adapter, calls);
-    families.callBefore(classOf(executor), "provideConnection", watchConnection);
     replaceMethod(executor, "provideConnection", (call, args) => {
-      const arrived = isJoined(executor) ? undefined : calls.awaitsConnection();
-      const provided = call(args) as Promise<unknown>;
-      // `followCalls` would take the argument for a callback that gets the answer.
-      return arrived === undefined ? provided : provided.finally(arrived);
+      if (!isJoined(executor)) calls.borrows();
+      return call(args);
     });
   },
   transaction: (db, work) => db.transaction().execute(work),
 };
-
-/** Makes the connection that an executor is about to provide report its statements. */
-function watchConnection({ adapter }: Executor, args: unknown[]): void {
-  if (!families.has(adapter)) return;
-  const use = args[0] as (connection: Connection) => unknown;
-  args[0] = (connection: Connection): unknown => {
-    if (connection.ofInbox !== true)
-      families.callBefore(connection, "executeQuery", (_self, [query]) =>
-        families.strays(adapter, (query as CompiledQuery).sql, connection),
-      );
-    return use(connection);
-  };
-}

@@ -40,17 +40,11 @@ export interface Queries {
 /** Work inside an ORM's own transaction function. It gets what that function passes to its callback. */
 export type DbWork<Db> = (db: Db) => Promise<void>;
 
-/** What an ORM does. The functions throw if the handler that called the ORM must not do that. */
+/** What an ORM does. The driver sees its writes outside the handler's transaction. */
 export interface OrmCalls {
-  /** It begins a transaction of its own. */
-  leaves(): void;
-  /** It takes a connection outside the handler's transaction. `strays` then tells of the statements. */
+  /** It takes a connection outside the handler's transaction. */
   borrows(): void;
-  /** The same, if it tells of its statements only once it has the connection. Tell the returned function when that has come. */
-  awaitsConnection(): Answered | void;
-  /** It, or an object derived from it, sends a statement outside the handler's transaction, unless `connection` is in that. */
-  strays(text: string, connection?: object): void;
-  /** It sends a statement in the handler's transaction, or in one with this `id`. Tell the returned function of the answer. */
+  /** It sends a statement in the handler's transaction, which has this `id`. Throws if it must not. Tell the returned function of the answer. */
   sends(text: string, id?: string): Answered | void;
 }
 
@@ -193,6 +187,9 @@ export function callBefore(
 ): void {
   followCalls(owner, name, (args) => void before(args));
 }
+
+/** Where the methods of an object's class are. */
+export const classOf = (instance: object): object => Object.getPrototypeOf(instance) as object;
 
 /** The text of a statement that is given to a driver. */
 export function textOf(query: unknown): string {

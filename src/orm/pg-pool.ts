@@ -1,5 +1,6 @@
-import { callBefore, hasMethods, hasSettings, textOf, type OrmKind } from "./orm-kind.ts";
+import { hasMethods, hasSettings, type OrmKind } from "./orm-kind.ts";
 import { pgClientOn, type PgClientLike } from "./pg-client-on.ts";
+import { replaceMethod } from "./replace-method.ts";
 
 interface Pool {
   readonly options?: object;
@@ -23,10 +24,6 @@ export const pgPool: OrmKind<object, PgClientLike> = {
   on: (_pool, tx, work) => work(pgClientOn(tx)),
   configured: ifConfigured,
   // Not `connect`, which the inbox calls too.
-  watch: (pool, { borrows, strays }) =>
-    callBefore(pool, "query", ([query]) => {
-      borrows();
-      strays(textOf(query));
-    }),
+  watch: (pool, { borrows }) => replaceMethod(pool, "query", (call, args) => (borrows(), call(args))),
   transaction: () => Promise.reject(new Error("The inbox opens the transactions of pg.")),
 };

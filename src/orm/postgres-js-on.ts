@@ -45,11 +45,11 @@ export function postgresJsOn(client: PostgresJs, tx: Queries): PostgresJs {
     void runQuery(client, tx, query).then(ignore, (error) => query.reject(error));
   const redirected = (made: object): Query => {
     const query = made as Query;
-    if (isQuery(query)) query.handler = Object.assign(handler, query.handler);
+    if (isQuery(query)) query.handler = Object.assign(handler, query.handler, { ofInbox: true });
     return query;
   };
   const sql = (first: unknown, ...rest: readonly unknown[]): Query => redirected(client(first, ...rest));
-  // The client only builds the query, so this is no write through the pool.
+  // The client only builds the query, so its place is not needed.
   const build = unwatched(Reflect.get(client, "unsafe"));
   const unsafe = (text: string, ...rest: readonly unknown[]): Query =>
     redirected(build.call(client, text, ...rest));

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { EventEmitter } from "node:events";
 import { invalidOption } from "../errors.ts";
 import { onlyCounts } from "../util/sql-text/statement-kind.ts";
-import { callBefore, hasMethods, textOf, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
 
 interface Transaction {
   readonly invalidated: boolean;
@@ -37,14 +37,6 @@ const opened = new WeakMap<Transaction, Begun & { readonly client: object }>();
 const unknownVersion = "The inbox does not know this version of Prisma. Use 8.0 or 8.1.";
 const hasQueries = (given: object): boolean => hasMethods(given, "query", "execute", "toSql", "transaction");
 
-const sendsNothing = namesOf(Object.prototype).union(new Set(["connect", "close"]));
-
-/** The names of an object's members, including those that it inherits. */
-function namesOf(given: object | null): Set<string> {
-  if (given === null) return new Set();
-  return new Set(Object.getOwnPropertyNames(given)).union(namesOf(Reflect.getPrototypeOf(given)));
-}
-
 /** Runs statements in a transaction of the application. All values in the rows are text, because Prisma does not tell their types. */
 const throughPlans = (tx: Transaction): object => ({
   async query(sql: string, params: readonly unknown[] = []) {
@@ -63,19 +55,14 @@ export const prisma8: OrmKind<Client, Transaction> = {
   isOrm: (given) => hasQueries(given) && (given as Client).contract?.target === "postgres",
   isTransaction: (given) => hasQueries(given) && "invalidated" in given,
   connectionOf: (tx) => (tx.invalidated ? undefined : (opened.get(tx)?.client ?? throughPlans(tx))),
-  watch(prisma, { leaves, borrows, strays }) {
+  watch(prisma, { borrows }) {
     const runtime = prisma.runtime();
     const { driver = {} } = runtime;
     if (!hasMethods(driver, "query", "execute")) throw invalidOption(unknownVersion);
-    // Watch every method, because a later version may add one, as 8.1 did. A call without a readable statement counts as a write.
-    for (const name of namesOf(driver).difference(sendsNothing))
-      callBefore(driver, name, ([request]) => {
-        borrows();
-        strays(textOf(request));
-      });
+    for (const name of ["query", "execute"]) callBefore(driver, name, borrows);
     const connect = runtime.connection.bind(runtime);
     runtime.connection = async (options) => {
-      leaves();
+      borrows();
       const connection = await connect(options);
       const [noted, begin] = [opening.getStore(), connection.transaction.bind(connection)];
       if (noted !== undefined) connection.transaction = async (how) => (noted.begun = await begin(how));

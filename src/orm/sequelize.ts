@@ -1,4 +1,3 @@
-import { followCalls } from "./follow-calls.ts";
 import { callingHandler, type HandlerWatch } from "./handler-scope.ts";
 import { callBefore, endingThrough, hasMethods, missingIn, type DbWork, type OrmKind } from "./orm-kind.ts";
 import { keepContext } from "./sequelize-context.ts";
@@ -23,10 +22,7 @@ interface Sequelize {
   readonly connectionManager: { readonly pool?: Pool & { readonly write?: Pool } };
   addHook(
     name: "beforeQuery",
-    hook: (
-      options: { readonly transaction?: Transaction | null },
-      query: { readonly connection: object },
-    ) => void,
+    hook: (options: { readonly transaction?: Transaction | null }, query: object) => void,
   ): void;
   transaction(work: DbWork<Transaction>): Promise<void>;
 }
@@ -38,15 +34,14 @@ export const sequelize: OrmKind<Sequelize, Transaction> = {
   isTransaction: (given) =>
     hasMethods(given, "commit", "rollback", "prepareEnvironment") && "sequelize" in given,
   connectionOf: ({ finished, connection }) => (finished === undefined ? connection : undefined),
-  watch(db, { awaitsConnection, strays }) {
+  watch(db, { borrows }) {
     followSequelize(db);
-    followCalls(db.connectionManager, "getConnection", awaitsConnection);
+    callBefore(db.connectionManager, "getConnection", borrows);
     db.addHook("beforeQuery", ({ transaction }, query) =>
       callBefore(query, "run", ([text]) => {
         // A nested transaction keeps the connection after the outer one has given it back. `sends` refuses the statement.
         const tx = handlerOf(transaction, callingHandler(db));
         if (tx?.ended === true) tx.sends(String(text));
-        strays(String(text), query.connection);
       }),
     );
   },

@@ -10,14 +10,9 @@ import {
   type PgCounts,
 } from "./orm-kind.ts";
 import { replaceMethod } from "./replace-method.ts";
-import { classOf, families } from "./watch-family.ts";
 
 interface QueryRunner {
   readonly broadcaster: object;
-  /** Named `connection` in TypeORM 0.3. */
-  readonly dataSource?: object;
-  readonly connection?: object;
-  readonly databaseConnection?: object;
   readonly isReleased: boolean;
   readonly isTransactionActive: boolean;
   readonly transactionDepth: number;
@@ -63,14 +58,6 @@ export const typeorm: OrmKind<DataSource, EntityManager> = {
   watch(source, calls) {
     followNesting(source.manager, nesting);
     callBefore(source, "createQueryRunner", calls.borrows);
-    families.add(source, calls);
-    // For runners that were made earlier. This one takes no connection.
-    families.callBefore<QueryRunner>(
-      classOf(source.driver.createQueryRunner("master")),
-      "query",
-      (own, [text]) =>
-        families.strays(own.dataSource ?? own.connection, String(text), own.databaseConnection),
-    );
   },
   lacks: ({ driver }) => missingIn(driver.createQueryRunner("master"), "query", "transactionDepth"),
   forHandler(manager) {

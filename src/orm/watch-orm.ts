@@ -3,53 +3,30 @@ import { followCalls } from "./follow-calls.ts";
 import { callingHandler, outsideHandlers, type HandlerWatch } from "./handler-scope.ts";
 import { callNesting, nestingMethods } from "./nesting.ts";
 import { hasMethods, textOf, type Connecting, type OrmKind, type Sender } from "./orm-kind.ts";
-import { onlyReads } from "./only-reads.ts";
+import { outsideWatch, unseen } from "./outside/outside-watch.ts";
+import { watchKyselyConnection } from "./outside/watch-kysely-connection.ts";
+import { watchPgClient } from "./outside/watch-pg.ts";
 import { nestPrisma } from "./prisma/prisma-nesting.ts";
+import { replaceMethod } from "./replace-method.ts";
 
 /** The ORMs and connections whose methods already tell what they do. */
 const watched = new WeakSet<object>();
 
-/** Handlers that have used the ORM itself, and not only objects that are derived from it. */
-const borrowers = new WeakSet<HandlerWatch>();
-
-/** How many connections each handler has asked for while it ran, and has not yet had a chance to use. */
-const awaited = new WeakMap<HandlerWatch, number>();
-
-/** Refuses changes that a running handler makes through the ORM outside its transaction, and warns of reads. */
+/** Tells handlers when they use the ORM outside their transaction, and what they send inside it. */
 export function watchOrm(orm: object, kind: OrmKind): void {
   if (watched.has(orm)) return;
-  // After its end, work that a handler has started and not awaited may use the ORM as it likes. But the first refusal in a `Promise.all`
-  // ends the handler while other branches still wait for their connections. They would commit, and a retry would repeat them.
-  const running = (): HandlerWatch | undefined => {
-    const tx = callingHandler(orm);
-    return tx?.ended === false || (tx?.isRefused === true && awaited.get(tx)) ? tx : undefined;
-  };
-  const borrows = (): HandlerWatch | undefined => {
-    const tx = callingHandler(orm);
-    if (tx?.ended !== false) return undefined;
-    borrowers.add(tx);
-    tx.borrows?.();
-    return tx;
-  };
   kind.watch(orm, {
-    leaves: () => running()?.leaves(),
-    borrows,
-    awaitsConnection() {
-      const tx = borrows();
-      if (tx === undefined) return;
-      awaited.set(tx, (awaited.get(tx) ?? 0) + 1);
-      // The ORM sends its first statement before the event loop turns.
-      return () => void setImmediate(() => awaited.set(tx, awaited.get(tx)! - 1));
+    borrows() {
+      const tx = callingHandler(orm);
+      if (tx?.ended !== false) return;
+      outsideWatch()?.borrows();
+      tx.strays();
     },
     sends(text, id) {
       const tx = callingHandler(orm);
-      if (tx?.ended === false || (tx?.db !== undefined && id !== undefined && id === kind.idOf?.(tx.db)))
-        return tx.sends(text);
-    },
-    strays(text, connection) {
-      const tx = connection !== undefined && inTransaction.has(connection) ? undefined : running();
-      if (tx !== undefined && borrowers.has(tx) && !onlyReads(text)) tx.leaves();
-      tx?.strays(text);
+      if (tx?.db === undefined) return;
+      const own = kind.idOf?.(tx.db);
+      if (own === undefined ? !tx.ended : id === own) return tx.sends(text);
     },
   });
   watched.add(orm);
@@ -120,6 +97,12 @@ export async function watchedTransaction(
 function watchSender([connection, method]: Sender): void {
   if (watched.has(connection)) return;
   watched.add(connection);
+  if (method === "query") watchPgClient(connection);
+  else watchKyselyConnection(connection);
+  // The driver must not take the statements of the handler's own transaction for writes outside it.
+  replaceMethod(connection, method, (call, args) =>
+    inTransaction.has(connection) ? unseen(() => call(args)) : call(args),
+  );
   followCalls(connection, method, ([query]) => {
     const holder = inTransaction.get(connection);
     // This includes handlers that have ended: their statements would run behind the COMMIT or ROLLBACK.

@@ -17,7 +17,7 @@ const write = "insert into public.booking (entry) values ('outside')";
 type Shop = Awaited<ReturnType<typeof shop>>;
 type Handlers = Readonly<Record<string, MessageHandler>>;
 
-const refusal = /writes through the consumer's pool at \S*own-pool\.test\.ts:\d+:\d+/;
+const refusal = /writes outside its transaction: insert into public.booking at \S*own-pool\.test\.ts:\d+:\d+/;
 
 /** Checks that each `refused` handler writes nothing and is kept until its fix, and that each `allowed` handler is applied. */
 async function judge(
@@ -65,9 +65,14 @@ async function common(t: TestContext, own: Shop, query: (text: string) => Promis
     swallowed: async () => void (await query(write).then(ignore, ignore)),
     ignored: () => query(write).then(ignore, () => ignored("It exists.")),
     replaced: () => query(write).then(ignore, () => Promise.reject(new Error("Another error."))),
-    floating: () => void query(write).then(ignore, ignore),
+    all: () => Promise.all([query(write), query(write)]),
   };
   const allowed: Handlers = {
+    async floating() {
+      const written = gate();
+      void query(write).then(written.open);
+      await written.opened;
+    },
     tx: async (_, { tx }) => void (await tx.query(write)),
     function: async () => void (await query("select public.book()")),
     detached: async () => void (await detached(() => query(write))),
@@ -78,7 +83,7 @@ async function common(t: TestContext, own: Shop, query: (text: string) => Promis
 }
 
 for (const kind of ["fixed", "made"] as const)
-  test(`a write through the consumer's ${kind} pool of pg is refused`, async (t) => {
+  test(`an awaited write through the consumer's ${kind} pool of pg, or any other, is refused`, async (t) => {
     const own = await shop(t);
     const pool = kind === "fixed" ? own.pool : new pg.Pool({ connectionString: own.url });
     const other = new pg.Pool({ connectionString: own.url });
@@ -89,15 +94,15 @@ for (const kind of ["fixed", "made"] as const)
         "Drizzle on the pool": async () => void (await drizzleOnPg(pool).execute(drizzleSql.raw(write))),
         ...refused,
         client: () => inTransaction(pool, (client) => client.query({ text: write })),
-        callback: () => new Promise((resolve) => pool.query(write, resolve)),
+        other: async () => void (await other.query(write)),
+        "client of another pool": () => inTransaction(other, (client) => client.query(write)),
       },
-      allowed: { ...allowed, other: async () => void (await other.query(write)) },
+      allowed: { ...allowed, callback: () => new Promise((resolve) => pool.query(write, resolve)) },
     });
 
     const routes = { joined: { handler: books("joined") } };
     const joined = own.closing(defineConsumer({ ...own.options, pool, routes })).route("joined");
     await inTransaction(pool, async (client) => {
-      assert.equal(Object.hasOwn(client, "query"), false, "A client is wrapped only until its release.");
       await joined.processInTransaction(client, message("joined"), () => client.query(write));
     });
     assert.equal((await own.bookings()).at(-1), "outside");
@@ -107,7 +112,7 @@ for (const [version, connect] of [
   [3, postgresJs],
   [4, postgresJs4 as never],
 ] as const)
-  test(`a write through the consumer's client of postgres.js ${version} is refused`, async (t) => {
+  test(`an awaited write through any client of postgres.js ${version} is refused`, async (t) => {
     const own = await shop(t);
     const [client, other] = [connect(own.url), connect(own.url)];
     onTestEnd(t, async () => void (await Promise.all([client.end(), other.end()])));
@@ -116,12 +121,17 @@ for (const [version, connect] of [
       refused: {
         ...refused,
         template: async ({ id }) => void (await client`insert into public.booking (entry) values (${id})`),
+        other: async () => void (await other`insert into public.booking (entry) values ('other')`),
+        "transaction of another client": () => other.begin(async (tx) => void (await tx.unsafe(write))),
+        async reserved() {
+          const reserved = await other.reserve();
+          await reserved.unsafe(write).finally(() => reserved.release());
+        },
         begin: () =>
           client.begin(async (tx) => void (await tx`insert into public.booking (entry) values ('a')`)),
       },
       allowed: {
         ...allowed,
-        other: async () => void (await other`insert into public.booking (entry) values ('other')`),
         builtEarly(_, { afterCommit }) {
           const unsent = client.unsafe(write);
           afterCommit(() => unsent);
@@ -133,12 +143,16 @@ for (const [version, connect] of [
 test("a branch that goes on after a refusal cannot write through the pool either", async (t) => {
   const { options, closing, pool, bookings } = await shop(t);
   const ended = gate();
-  let late: Promise<unknown> | undefined;
-  const handler = () => Promise.all([pool.query(write), (late = ended.opened.then(() => pool.query(write)))]);
+  const refused = Promise.withResolvers<unknown>();
+  async function late(): Promise<void> {
+    await ended.opened;
+    await pool.query(write).then(() => refused.resolve("written"), refused.resolve);
+  }
+  const handler = () => Promise.all([pool.query(write), late()]);
   const route = closing(defineConsumer({ ...options, pool, routes: { a: { handler } } })).route("a");
   assert.equal((await route.process(message("m"))).outcome, "rejected");
   ended.open();
-  await assert.rejects(late!, refusal);
+  assert.match(String(await refused.promise), refusal);
   assert.deepEqual(await bookings(), []);
 });
 

@@ -5,6 +5,7 @@ import { conflicting, effectConflict } from "../../outbox/effect-conflict.ts";
 import { query } from "../../store/connection.ts";
 import { firstPayload } from "../../store/effects/first-payload.ts";
 import { quarantineMessage } from "../../store/quarantine/quarantine-message.ts";
+import { OutsideWrites } from "../handlers/outside-writes.ts";
 import type { Item } from "../item.ts";
 import { leaveFollowers, parksKey } from "../key-order.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -59,6 +60,7 @@ export async function quarantineItem(context: LaneContext, verdict: Quarantining
     const waitsIn = context.keeper === undefined ? "caller" : "queue";
     return { step: { trouble: "failure", batch, failure, waitsIn, isOver: false } };
   }
+  OutsideWrites.forget(context, item);
   if (outcome === "gone") return { endings: [{ item, staysIn: "queue" }] };
   if (outcome === "copy-waits")
     return { endings: [{ item, processed: { outcome: "stored", settle: "ack" } }] };

@@ -22,6 +22,7 @@ import { Blame } from "../attempt/blame.ts";
 import type { Interrupt } from "./interrupt.ts";
 import type { Readable, Unreadable } from "../attempt/read-payloads.ts";
 import type { TransactionEnd } from "../attempt/transaction-end.ts";
+import { OutsideWrites, WroteOutside } from "./outside-writes.ts";
 import { surroundingsOf, type Surroundings } from "./surroundings.ts";
 import { sendEffects, sent } from "./send-effects.ts";
 import { sendResults } from "./send-results.ts";
@@ -90,6 +91,11 @@ export async function runHandlers(
   if (first === undefined) return { ran: [], results: [], statements, callbacks, startedAt, workMs: 0 };
   const undecided = items.find(needsDecision);
   if (undecided !== undefined) throw new Blame(quarantine(needsDecisionText), undecided);
+  for (const item of items) {
+    const repeated = end && OutsideWrites.repeatedBy(context, item);
+    const write = repeated && (await repeated);
+    if (write !== undefined) throw new Blame(new WroteOutside(write), item);
+  }
   const deadline = first.limit?.deadline;
   const handler = deadline ? withDeadline(context.settings.handler, deadline) : context.settings.handler;
   if (tx.db !== undefined) superviseOrm(context, tx);
@@ -255,7 +261,7 @@ async function runBatch(
     handler: (list: typeof messages, given) => handler.handleBatch(list, given),
     subject: messages,
     item: items.length === 1 ? items[0] : undefined,
-    first: items[0],
+    items,
     outbox: stage.effects.open(0, undefined),
     turn: 0,
   });

@@ -3,8 +3,10 @@ import { outsideScope, tasks } from "../../orm/handler-scope.ts";
 import { currentTask, inTask, isUndone, Task, type HandlerRun } from "../../orm/handler-task.ts";
 import { withoutWatch } from "../../store/built-work.ts";
 import { isThenable } from "../../util/is-thenable.ts";
+import type { Batch, Item } from "../item.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
 import { isSkipped } from "./handler-writes.ts";
+import { OutsideWrites } from "./outside-writes.ts";
 import type { SealedTx } from "./sealed-tx.ts";
 import type { Surroundings } from "./surroundings.ts";
 
@@ -26,12 +28,15 @@ export class RunningHandler implements HandlerRun {
   readonly tx: SealedTx;
   tenant = "";
   outbox: SealedOutbox | undefined;
+  /** Its message, or all messages of a batch handler. */
+  handles: Item | Batch | undefined;
   openTransactions = 0;
   /** How many calls of joined clients have come right after the handler had settled. */
   late = 0;
   readonly #surroundings: Surroundings;
   readonly #afterCommit: AfterCommit;
   #result: "succeeded" | "failed" | undefined;
+  #outside: OutsideWrites | undefined;
 
   constructor(surroundings: Surroundings, tx: SealedTx, afterCommit: AfterCommit) {
     this.#surroundings = surroundings;
@@ -47,6 +52,16 @@ export class RunningHandler implements HandlerRun {
 
   get ormTransaction(): object | undefined {
     return this.tx.db;
+  }
+
+  get outside(): OutsideWrites | undefined {
+    if (this.state === "committed") return undefined;
+    return (this.#outside ??= new OutsideWrites(this, this.#surroundings, [this.handles ?? []].flat()));
+  }
+
+  /** Set if a write outside the transaction was refused. */
+  get refusal(): Error | undefined {
+    return this.#outside?.refusal;
   }
 
   /** Call it when it is known whether the handler's work may commit. */

@@ -3,7 +3,6 @@ import { buildsWrite, type DbCall } from "../../orm/db-call.ts";
 import type { Answered, HandlerWatch } from "../../orm/handler-scope.ts";
 import { currentTask, isUndone, undoneError, type Task } from "../../orm/handler-task.ts";
 import { onlyReads } from "../../orm/only-reads.ts";
-import { changesData } from "../../util/sql-text/statement-kind.ts";
 import type { Log } from "../../observe/log.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { isFromServer } from "../../store/transaction/orm-connection.ts";
@@ -28,8 +27,6 @@ export interface SealedTxParts {
   readonly turn: number;
   /** `refused`: the transaction is shared unasked, so the handler may only return statements. `watched`: `atOnce` is needed. */
   readonly use: "free" | "refused" | "watched";
-  /** Called when the handler's ORM asks its pool for another connection. */
-  readonly onBorrow: () => void;
   /** See `expectedRows`. */
   readonly allowsNoRow: boolean;
 }
@@ -217,10 +214,6 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return this.#ofOrm === 0 ? undefined : new Promise((resolve) => (this.#onOrmIdle = resolve));
   }
 
-  borrows(): void {
-    this.#parts.onBorrow();
-  }
-
   /** Called when the handler asks for an effect or a callback. A nested transaction's rollback undoes those too. */
   asksFor(kind: "effect" | "callback"): Write {
     if (kind === "effect" && this.#isUndone()) throw undoneError();
@@ -229,12 +222,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return write;
   }
 
-  leaves(): never {
-    throw this.refuse(leavesTransaction);
-  }
-
-  strays(text: string): void {
-    if (changesData(text)) this.leaves();
+  strays(): void {
     this.#parts.log.repeated("warn", "outside read", readsOutside);
   }
 
@@ -414,9 +402,6 @@ const usedTooLate =
 
 const readsOutside =
   "A handler ran a query through the ORM outside its transaction. It does not see the handler's changes, and is not rolled back with them. Use the db that the handler gets, or joined(…).";
-
-const leavesTransaction =
-  "A handler used the ORM outside its transaction. Such a change would stay if the handler runs again. Use the db that the handler gets, or joined(…).";
 
 /** Rejects the call. If nothing awaits it, the process does not end. */
 function rejected(error: InboxError): Promise<never> {

@@ -7,6 +7,7 @@ import type { Interrupt } from "./interrupt.ts";
 
 /** What all handlers of one transaction have in common. */
 export interface Surroundings {
+  readonly context: LaneContext;
   readonly orm: Orm | undefined;
   readonly log: Log;
   /** Missing if the transaction never commits, as in a dry run. */
@@ -29,7 +30,7 @@ export function surroundingsOf(
     DeadlockWatch.of(context.store).borrow(end, { store: context.store, log, handlerTimeoutMs }, (error) =>
       interrupt.end(error),
     );
-  return { orm, log, end, borrow, onBorrow: (pool) => void (isLanePool(context, pool) && borrow()) };
+  return { context, orm, log, end, borrow, onBorrow: (pool) => void (isLanePool(context, pool) && borrow()) };
 }
 
 /** Whether handlers run on this pool. `undefined` stands for the pool of their ORM. */

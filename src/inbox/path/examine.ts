@@ -13,6 +13,7 @@ import { classifyError, isStoreAway, kindOfFailure } from "../failure/classify-e
 import { examineDoubt } from "../failure/doubts.ts";
 import { examineAlone, judgeFailure } from "../failure/own-failure.ts";
 import { isIgnoredResult } from "../handler.ts";
+import { OutsideWrites, WroteOutside } from "../handlers/outside-writes.ts";
 import { OutOfTurn } from "../handlers/turns.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -79,6 +80,12 @@ async function afterWork(
   if (await isOwnStoreAway(context, error)) return afterLostConnection(context, batch, blame);
   const loss = await context.store.lossBehind?.(error);
   if (loss !== undefined) return outage(context, batch, loss);
+  const write =
+    batch.length === 1 && !isIgnoredResult(error) && (await OutsideWrites.repeatedBy(context, batch[0]!));
+  if (write) {
+    const told = error instanceof WroteOutside ? error : new WroteOutside(write, error);
+    return { at: "alone", batch, error: told, errorKind: "permanent" };
+  }
   // The lane gives back the messages that their source reads again.
   if (batch.some(isWithdrawn) || error instanceof OutOfTurn) return { trouble: "none", batch };
   if (error instanceof KeyHeld && batch.length === 1)

@@ -17,6 +17,7 @@ export const obstacles = {
   promise: `the handler returns a promise. ${howToShare}`,
   tx: `the handler uses tx or db. ${howToShare}`,
   afterCommit: "the handler uses afterCommit",
+  outside: "the handler writes through another connection",
   schema: "the schema in validate returns a promise",
   time: "a parameter names the time of the transaction",
   texts: "the handler's statements are too many or too long",

@@ -64,7 +64,6 @@ function joinPool(pool: Pool, source: object): Pool {
       ...pgClientOn(connectionOf(task), true),
       ...events,
       release: ignore,
-      ofInbox: true,
     });
   });
   return new Proxy(pool, standingIn({ query, connect }));

@@ -25,8 +25,7 @@ export function joinPostgresJs(sql: PostgresJs, source: object = sql): PostgresJ
     );
   const plain = (name: string, args: unknown[]): unknown =>
     unwatched(Reflect.get(sql, name) as Method).apply(sql, args);
-  const sqlOf = (task: Task): PostgresJs =>
-    Object.assign(postgresJsOn(sql, connectionOf(task)), { ofInbox: true });
+  const sqlOf = (task: Task): PostgresJs => postgresJsOn(sql, connectionOf(task));
 
   /** A query calls its `handler` when someone awaits it. `file`: where its text is. */
   function routedQuery(made: unknown, file?: string): unknown {
@@ -43,7 +42,7 @@ export function joinPostgresJs(sql: PostgresJs, source: object = sql): PostgresJ
       }) as Promise<void> | undefined;
       sent?.catch((error: unknown) => query.reject(error));
     };
-    made.handler = Object.assign(route, handler);
+    made.handler = Object.assign(route, handler, { ofInbox: true });
     return made;
   }
 

@@ -5,6 +5,7 @@ import { currentTask, isUndone, undoneError } from "../handler-task.ts";
 import { isJoined } from "../joined-mark.ts";
 import { onlyReads } from "../only-reads.ts";
 import { callBefore, hasMethods, missingIn, type DbWork, type OrmKind } from "../orm-kind.ts";
+import { judgeWrites } from "./prisma-outside.ts";
 import { finishBatches } from "./prisma-batches.ts";
 import { poolUseOf, type EngineConfig } from "./prisma-pool.ts";
 import { statementOf, wordFor, type Request } from "./prisma-request.ts";
@@ -153,22 +154,21 @@ export const prisma: OrmKind<Client, Transaction> = {
       return { rows, rowCount: rows.length };
     },
   }),
-  watch(given, { leaves, borrows, strays, sends }) {
+  watch(given, { borrows, sends }) {
     // Clients that were made of this one with $extends share it.
     const client = given._originalClient ?? given;
     const callsIn = callsOn.get(client._engine) ?? new Map<string | undefined, Calls>();
-    if (!callsOn.has(client._engine)) orderRollbacks(client, callsIn);
+    if (!callsOn.has(client._engine)) {
+      judgeWrites(client, (id) => callsIn.has(id));
+      orderRollbacks(client, callsIn);
+    }
     callsOn.set(client._engine, callsIn);
     followCalls(client, "_request", ([request]) => {
       const { transaction } = request as Request;
       const text = statementOf(request as Request);
       if (transaction?.kind === "itx") return sends(text, transaction.id);
       // A joined client makes this call again, with the handler's transaction.
-      if (transaction === undefined && isJoined(client)) return;
-      // Extensions put other calls into a batch, and those do not come by here.
-      if (transaction !== undefined) leaves();
-      borrows();
-      strays(text);
+      if (transaction !== undefined || !isJoined(client)) borrows();
     });
     followCalls(client._requestHandler, "request", ([request]) =>
       counted(callsIn.get((request as Request).transaction?.id)),
@@ -180,7 +180,7 @@ export const prisma: OrmKind<Client, Transaction> = {
     );
     followCalls(client._engine, "transaction", ([action, , options]) => {
       const { newTxId, id } = options as { readonly newTxId?: string; readonly id?: string };
-      if (action === "start" && newTxId === undefined) return leaves();
+      if (action === "start" && newTxId === undefined) return borrows();
       return sends(nestedSql[action as keyof typeof nestedSql], newTxId ?? id);
     });
   },

@@ -19,6 +19,8 @@ export interface Driver {
   readonly brief?: BriefUses | undefined;
   /** The server's `max_locks_per_transaction`, once a connection has told it. */
   readonly locksEach?: (() => number | undefined) | undefined;
+  /** The database that the latest connection has led to. */
+  readonly database?: (() => DatabaseName | undefined) | undefined;
   /** Says where the driver's warnings go. It may repeat them. */
   warnThrough?(warn: (text: string) => void): void;
   /**
@@ -46,6 +48,12 @@ export interface Driver {
    * Never rejects. It cannot find them behind a pooler.
    */
   readonly endStalled?: () => Promise<void>;
+}
+
+/** Tells one database from all others. `server`: the time at which its server started. */
+export interface DatabaseName {
+  readonly name: string;
+  readonly server: string;
 }
 
 /**

@@ -107,4 +107,4 @@ export const pidSql = "select pg_backend_pid()::text as pid";
 export const greeting =
   `${forPrimary(pidSql)}, ` +
   "current_setting('DateStyle') as style, extract(epoch from pg_postmaster_start_time())::text as server, " +
-  "current_setting('max_locks_per_transaction') as locks";
+  "current_setting('max_locks_per_transaction') as locks, current_database()::text as database";

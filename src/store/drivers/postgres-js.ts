@@ -2,9 +2,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { longestTimerMs } from "../../util/back-off.ts";
 import { ignore, InboxError, invalidOption } from "../../errors.ts";
 import { NativeQuery } from "../../orm/orm-kind.ts";
+import { markAsOwn, watchPostgresJs } from "../../orm/outside/watch-postgres-js.ts";
 import { within } from "../../util/within.ts";
 import type { QueryResult, RowFormat } from "../statement.ts";
-import type { Driver, DriverConnection } from "./driver.ts";
+import type { DatabaseName, Driver, DriverConnection } from "./driver.ts";
 import { connectInTime } from "./connect-in-time.ts";
 import {
   connectionLost,
@@ -50,6 +51,7 @@ const undefinedValue =
  */
 export function postgresJsDriver(sql: PostgresJsLike): Driver {
   checkOptions(sql.options);
+  watchPostgresJs(sql);
   if (!isVersion4(sql)) surviveLossWhileConnecting(sql);
   const open = openConnections();
   const reserve = isVersion4(sql) ? () => sql.reserve() : reserveSurely(sql, open, () => openOne(sql, open));
@@ -61,6 +63,7 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
     maxConnections: sql.options.max,
     pool: sql,
     locksEach: () => seen.locksEach,
+    database: () => seen.database,
     warnThrough: (given) => void (warn = given),
     ...(sql.listen && {
       // After a reconnect it listens again, without telling us.
@@ -181,6 +184,7 @@ interface CaptureOptions {
     dateStyle: string;
     isPooled: boolean;
     locksEach?: number;
+    database?: DatabaseName;
     readonly backends: WeakMap<object, Backend>;
   };
   /** Whether each statement waits for the answer to the one before it. */
@@ -217,6 +221,7 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
       return true;
     },
   });
+  markAsOwn(probe);
   findConnection(
     probe,
     (found) => {
@@ -235,7 +240,8 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
     (answer) => {
       isProbed = true;
       pid = answer.state?.pid ?? null;
-      const said = answer[0] as { server?: string; pid?: string; locks?: string; style?: string } | undefined;
+      const said = answer[0] as
+        Partial<Record<"server" | "pid" | "locks" | "style" | "database", string>> | undefined;
       backend = {
         key: keyOf(probe),
         server: said?.server ?? "",
@@ -245,6 +251,7 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
       if (raw !== null && (pid !== null || "lease" in raw)) seen.backends.set(raw, backend);
       seen.isPooled ||= backend.pid === undefined;
       seen.locksEach = Number(said?.locks);
+      seen.database = { name: said?.database ?? "", server: backend.server };
       seen.dateStyle = said?.style ?? "ISO";
       if (raw !== null) return;
       handle.release();

@@ -1,3 +1,4 @@
+import { unseen } from "../../../orm/outside/outside-watch.ts";
 import type { QueryResult, TypeParsers } from "../../statement.ts";
 import { ownParser } from "../own-types.ts";
 import type { PgClientLike, PgOneResult } from "./pg-client.ts";
@@ -52,7 +53,7 @@ export function pgChain(client: PgClientLike, lost: OnLost, mayName: boolean): W
         const { text, values, format } = statement;
         const name = mayName ? format?.name : undefined;
         const query = { text, name, rowMode: format?.rowMode, types: format ? format.types : ownTypes };
-        const answer = await client.query(query, values as unknown[] | undefined);
+        const answer = await unseen(() => client.query(query, values as unknown[] | undefined));
         const resultOf = ({ rows, rowCount, command, fields }: PgOneResult): QueryResult<never> => ({
           rows: rows as never[],
           rowCount,

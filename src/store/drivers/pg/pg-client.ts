@@ -1,5 +1,7 @@
 import { ignore } from "../../../errors.ts";
+import { unwatched } from "../../../util/unwatched.ts";
 import type { RowFormat } from "../../statement.ts";
+import type { DatabaseName } from "../driver.ts";
 import { greeting, pidSql } from "../pending.ts";
 import { KeptStatements } from "./pg-kept-statements.ts";
 import { MessageWriter } from "./pg-messages.ts";
@@ -133,7 +135,10 @@ function flightParts(client: PgClientLike): PgFlightParts | null {
     submit: (receiver) => inner.query(receiver),
     isIdle: () => client.readyForQuery === true,
     // Tracers do not agree on a mark. These words are in pg's own function.
-    isTraced: () => !Function.prototype.toString.call(inner.query).includes("null or undefined query"),
+    isTraced: () =>
+      !Function.prototype.toString
+        .call(unwatched(Reflect.get(inner, "query")))
+        .includes("null or undefined query"),
     receiverPrototype: inner.pipeline === true ? Query.prototype : null,
   };
 }
@@ -166,6 +171,7 @@ export interface Session {
   readonly server: string | undefined;
   /** The setting `max_locks_per_transaction`. */
   readonly locksEach: number;
+  readonly database: DatabaseName;
   /** The letter of the last ReadyForQuery. Before 8.21, pg does not keep it. */
   status: string | null;
   dateStyle: string;
@@ -176,6 +182,7 @@ interface GreetingRow {
   readonly server: string;
   readonly style: string;
   readonly locks: string;
+  readonly database: string;
 }
 
 const sessions = new WeakMap<PgClientLike, Session>();
@@ -211,7 +218,13 @@ export async function greet(client: PgClientLike): Promise<Session> {
   if (row?.pid === undefined) throw new Error("The connection gave the answer to another statement.");
   if (known !== undefined) return known;
   const server = (reader as GreetingRow | undefined)?.pid === row.pid ? row.server : undefined;
-  const session = Object.assign(heard, { parts, server, dateStyle: row.style, locksEach: Number(row.locks) });
+  const session = Object.assign(heard, {
+    parts,
+    server,
+    dateStyle: row.style,
+    locksEach: Number(row.locks),
+    database: { name: row.database, server: row.server },
+  });
   sessions.set(client, session);
   return session;
 }

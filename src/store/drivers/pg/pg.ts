@@ -2,9 +2,10 @@ import { longestTimerMs } from "../../../util/back-off.ts";
 import { ignore, InboxError } from "../../../errors.ts";
 import { errorToLog } from "../../../message/error-text.ts";
 import { demandOf } from "../../../orm/orm-kind.ts";
+import { watchPg } from "../../../orm/outside/watch-pg.ts";
 import { within } from "../../../util/within.ts";
 import type { QueryResult } from "../../statement.ts";
-import type { Driver, DriverConnection } from "../driver.ts";
+import type { DatabaseName, Driver, DriverConnection } from "../driver.ts";
 import { connectInTime } from "../connect-in-time.ts";
 import {
   connectionLost,
@@ -42,8 +43,10 @@ interface Holding {
  */
 export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Driver {
   survive(pool);
+  watchPg(pool);
   let warn: ((text: string) => void) | undefined;
   let locksEach: number | undefined;
+  let database: DatabaseName | undefined;
   const hasHooks = hooksOf(pool);
   const demand = (): number => demandOf(pool);
   const wanted = (): boolean => demand() > (pool.options?.max ?? 0) || pool.ending === true || hasHooks();
@@ -55,6 +58,7 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
     pool,
     demand,
     locksEach: () => locksEach,
+    database: () => database,
     warnThrough: (given) => void (warn = given),
     ...(typeof pool.Client === "function" && {
       listen: (channel, onNotification, onLost) => pgListen(pool, channel, onNotification, onLost),
@@ -76,7 +80,7 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
           // Our statements would become part of that transaction.
           if (["T", "E"].includes(client.getTransactionStatus?.() ?? session.status ?? ""))
             throw new Error("The connection was given back inside an open transaction.");
-          ({ locksEach } = session);
+          ({ locksEach, database } = session);
           if (session.parts === null) warn?.(slowFallback);
           const mayName = session.server !== undefined && options.prepare !== false;
           return hold(client, session, { mayName, wanted });

@@ -1,0 +1,81 @@
+// Shows each handler the statements that it sends through any pool or client of pg. Other code pays for one or two lookups.
+import { AsyncResource } from "node:async_hooks";
+import { textOf } from "../orm-kind.ts";
+import { HeldStatements } from "./held-statements.ts";
+import { outsideWatch, replaceInClass, unseen, type Method } from "./outside-watch.ts";
+
+type Callback = (error: unknown) => void;
+
+/** Watches the classes of this pool and of its clients. */
+export function watchPg(pool: { readonly Client?: unknown }): void {
+  replaceInClass(pool, "query", (query) => watchingQuery(query, "pool"));
+  replaceInClass(pool, "connect", watchingConnect);
+  // A release calls the next user's callback, and may open a connection. Neither belongs to the handler that has released.
+  replaceInClass(
+    pool,
+    "_pulseQueue",
+    (pulse) =>
+      function (...args) {
+        return unseen(() => pulse.apply(this, args));
+      },
+  );
+  if (typeof pool.Client === "function") watchPgClient(pool.Client.prototype as object);
+}
+
+/** Watches the class of this client. An ORM may bring its own copy of pg. */
+export const watchPgClient = (client: object): void =>
+  replaceInClass(client, "query", (query) => watchingQuery(query, "client"));
+
+const watchingConnect = (connect: Method): Method =>
+  function (...args) {
+    const watch = outsideWatch();
+    if (watch === undefined) return connect.apply(this, args);
+    watch.borrows(this);
+    bindCallback(args);
+    // A new socket keeps its context, and calls the callbacks of all later users in it.
+    return unseen(() => connect.apply(this, args));
+  };
+
+const held = new HeldStatements();
+
+const watchingQuery = (query: Method, of: "pool" | "client"): Method =>
+  function (...args) {
+    // The inbox's own statements, cursors and streams are objects with `submit`. Their callers expect no promise.
+    const isSubmitted = typeof (args[0] as { submit?: unknown } | undefined)?.submit === "function";
+    const watch = isSubmitted ? undefined : outsideWatch();
+    const isBehind = of === "client" && held.has(this);
+    if (watch === undefined && !isBehind) return query.apply(this, args);
+
+    const call = (...given: unknown[]): unknown => unseen(() => query.apply(this, given));
+    const send = (): unknown => call(...args);
+    const callback = watch === undefined ? callbackIn(args) : bindCallback(args);
+    if (of === "pool") watch?.borrows(this);
+    const text = textOf(args[0]);
+    const verdict = watch?.suspects(text, this)
+      ? watch.judge({
+          text,
+          sender: this,
+          answer: callback === undefined ? "promise" : "callback",
+          // Until the verdict, the question keeps the client busy. So the inbox does not take it for idle if it is released meanwhile.
+          alwaysAsks: of === "client",
+          ask: async (sql) => ((await call(sql)) as { rows: readonly object[] }).rows[0],
+        })
+      : undefined;
+    if (verdict === undefined && !isBehind) return send();
+    const sent = of === "client" ? held.send(this, verdict, send) : verdict!.then(send);
+    if (isSubmitted) return args[0];
+    return callback === undefined ? sent : void sent.catch(callback);
+  };
+
+function callbackIn(args: readonly unknown[]): Callback | undefined {
+  const callback: unknown =
+    args.findLast((arg) => typeof arg === "function") ?? Reflect.get(Object(args[0]), "callback");
+  return typeof callback === "function" ? (callback as Callback) : undefined;
+}
+
+/** pg calls a callback in the context of its socket. A handler's callback must stay the handler's. */
+function bindCallback(args: unknown[]): Callback | undefined {
+  const at = args.findLastIndex((arg) => typeof arg === "function");
+  if (at >= 0) args[at] = AsyncResource.bind(args[at] as Callback);
+  return callbackIn(args);
+}
