@@ -22,6 +22,8 @@ export interface OutsideStatement {
 export interface OutsideWatch {
   /** The handler asks a pool for a connection. Default: the pool of its ORM. */
   borrows(pool?: object): void;
+  /** The handler sends a statement with a callback on this client. */
+  callsBack(text: string, client: object): void;
   /** Whether a statement needs a verdict before it is sent. */
   suspects(text: string, sender: object | undefined): boolean;
   /** Rejects if the statement must not be sent. It looks at who awaits its promise, so give that only one listener. */

@@ -1,4 +1,5 @@
 // All nested transactions of a handler use one connection. Each gets its own task, so that the inbox knows whose writes a rollback undoes.
+import { ignore } from "../errors.ts";
 import { isThenable } from "../util/is-thenable.ts";
 import { currentTask, inTask, isUndone, Task, undoneError } from "./handler-task.ts";
 import { replaceMethod } from "./replace-method.ts";
@@ -20,8 +21,6 @@ export interface Nesting {
 
 type Work = (db: object, ...rest: readonly unknown[]) => unknown;
 
-const telling = (task: Task, event: "leave" | "end" | "fail") => (): void => task.on(event);
-
 /** Calls a method that opens a nested transaction around a callback, which is one of `args`. */
 export function callNesting(call: (args: unknown[]) => unknown, args: unknown[], nesting: Nesting): unknown {
   const at = args.findIndex((arg) => typeof arg === "function");
@@ -39,10 +38,27 @@ export function callNesting(call: (args: unknown[]) => unknown, args: unknown[],
   const waits = sibling?.task.isOpen === true && nesting.collidesWith?.(sibling.task) === true;
   const result = waits ? sibling.ended.then(() => beginInTurn(task)) : begin();
   if (!isThenable(result)) return result;
-  parent.lastNested = { task, ended: result.then(telling(task, "end"), telling(task, "fail")) };
-  // Knex's result has methods of its own. A new promise still rejects unhandled if the caller has no `catch`.
-  return result instanceof Promise ? result.then() : result;
+  const { promise: ended, resolve } = Promise.withResolvers<void>();
+  parent.lastNested = { task, ended };
+  const told = whenSettled(result, (event) => (task.on(event), resolve()));
+  // Knex's result has methods of its own.
+  if (result instanceof Promise) return told;
+  told.then(ignore, ignore);
+  return result;
 }
+
+/** Tells how a promise has settled, and settles as it did. A second listener would hide that a handler awaits a write inside it. */
+const whenSettled = (
+  promise: PromiseLike<unknown>,
+  tell: (event: "end" | "fail") => void,
+): PromiseLike<unknown> =>
+  promise.then(
+    (value) => (tell("end"), value),
+    (error: unknown) => {
+      tell("fail");
+      throw error;
+    },
+  );
 
 /** Notes for how long a callback runs. One of Knex may return nothing, and end its transaction later by hand. */
 function inCallback(task: Task, callback: () => unknown): unknown {
@@ -50,8 +66,7 @@ function inCallback(task: Task, callback: () => unknown): unknown {
   // A subclass may be a lazy query, which `then` would send.
   const isPending = returned instanceof Promise && returned.constructor === Promise;
   if (isPending || returned === undefined) task.on("enter");
-  if (isPending) returned.then(telling(task, "leave"), telling(task, "leave"));
-  return returned;
+  return isPending ? whenSettled(returned, () => task.on("leave")) : returned;
 }
 
 const followed = Symbol("gives nested transactions their tasks");

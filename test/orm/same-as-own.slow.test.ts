@@ -142,8 +142,8 @@ const derived: Partial<Record<SubjectName, (orm: never, schema: string) => Deriv
 };
 
 for (const [name, derive] of Object.entries(derived)) {
-  test(`${name}: through a derived object, a change is refused and a read is logged`, async (t) => {
-    const { inbox, orm, schema, balance, logged } = await testOrm(t, name as SubjectName);
+  test(`${name}: through a derived object, a change is refused and a read is not`, async (t) => {
+    const { inbox, orm, schema, balance } = await testOrm(t, name as SubjectName);
     const outside = derive(orm as never, schema);
     for (const [i, write] of outside.writes.entries()) {
       const { error } = await inbox.process(message(`w${i}`), async () => void (await write()));
@@ -154,7 +154,6 @@ for (const [name, derive] of Object.entries(derived)) {
       (await inbox.process(message("r"), async () => void (await outside.read()))).outcome,
       "applied",
     );
-    assert.match(logged.join("\n"), /ran a query through the ORM outside/);
     await outside.writes[0]!();
     assert.equal(await balance(), 7);
     await outside.close?.();

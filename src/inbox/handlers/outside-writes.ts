@@ -45,6 +45,8 @@ export class OutsideWrites implements OutsideWatch {
   #written: string | undefined;
   /** Describes the writes that have no verdict yet. */
   readonly #undecided = new Set<() => string>();
+  /** Who has waited for the BEGIN of each open transaction, by its client. */
+  readonly #transactions = new Map<object | undefined, Waiters>();
   #usedAt = 0;
   #usesOrm = false;
   #hasRefusedBranch = false;
@@ -92,6 +94,13 @@ export class OutsideWrites implements OutsideWatch {
     if (this.#run.state === "running") this.#surroundings.onBorrow(pool);
   }
 
+  /** Knex hides who waits for the writes in its transaction function, but not who waits for the transaction. */
+  callsBack(text: string, client: object): void {
+    if (/^(?:commit|rollback);?$/i.test(text)) this.#transactions.delete(client);
+    else if (/^(?:begin|set transaction)\b/i.test(text) && !isCalledByUser(stackTrace()))
+      this.#transactions.getOrInsertComputed(client, waitersOf);
+  }
+
   suspects(text: string, sender: object | undefined): boolean {
     this.#usedAt = performance.now();
     if (this.#watched.database.isKnownOther(sender)) return false;
@@ -106,6 +115,7 @@ export class OutsideWrites implements OutsideWatch {
     const isCertain = changesData(statement.text);
     // A callback hides who waits for it. But an ORM that calls pg in that way waits itself, so its own callers count.
     let waiters = statement.answer === "callback" && !isCalledByUser(traces[1]) ? waitersOf() : undefined;
+    if (waiters?.isHandler === false) waiters = this.#transactions.get(statement.sender) ?? waiters;
     if (isCertain) this.#undecided.add(describe);
     this.#surroundings.context.sharing.profile.note(obstacles.outside);
     try {

@@ -51,6 +51,7 @@ const watchingQuery = (query: Method, of: "pool" | "client"): Method =>
     const callback = watch === undefined ? callbackIn(args) : bindCallback(args);
     if (of === "pool") watch?.borrows(this);
     const text = textOf(args[0]);
+    if (of === "client" && callback !== undefined) watch?.callsBack(text, this);
     const verdict = watch?.suspects(text, this)
       ? watch.judge({
           text,

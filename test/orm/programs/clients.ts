@@ -191,8 +191,6 @@ const openers = {
       missing: (sql) => sql`delete from account where id = 'missing' returning id`.then(expectRow),
       transaction,
       batch: (sql, ...ids) => transaction(sql, (own) => ids.map((id) => write(own, id))),
-      // The inbox cannot watch this client unless it is joined.
-      lacks: (kind) => kind === "outside",
       close: () => global.end({ timeout: 1 }),
     };
   },

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore } from "../../../src/errors.ts";
 import type { Client, Handle } from "./clients.ts";
-import type { Kind, Program, Step } from "./program.ts";
+import { has, type Kind, type Program, type Step } from "./program.ts";
 
 /** An error that the program has thrown itself. */
 export class Planned extends Error {}
@@ -71,10 +71,13 @@ export function interpret(program: Program, prefix: string, world: World): Trace
   const state = { calls: [] as Call[], callbacks: [] as string[], open: 0 };
   let tick = 0;
   let named = 0;
+  // A promise with a second listener hides that the handler awaits a write, and that write is then not refused.
+  const showsAwaits = has(program, "outside");
 
   function counted<T>(work: Promise<T>): Promise<T> {
     const close = (): void => void state.open--;
     state.open++;
+    if (showsAwaits) return work.finally(close);
     work.then(close, close);
     return work;
   }
@@ -182,10 +185,13 @@ export function interpret(program: Program, prefix: string, world: World): Trace
   }
 
   const ended = counted(inOrder(program.body, { handle: world.db, within: [] }));
-  const trace: Trace = Object.assign(state, { ended });
-  ended.then(
-    () => Object.assign(trace, { ok: true, endedAt: ++tick }),
-    (error: unknown) => Object.assign(trace, { ok: false, error, endedAt: ++tick }),
+  const told = ended.then(
+    () => void Object.assign(trace, { ok: true, endedAt: ++tick }),
+    (error: unknown) => {
+      Object.assign(trace, { ok: false, error, endedAt: ++tick });
+      if (showsAwaits) throw error;
+    },
   );
+  const trace: Trace = Object.assign(state, { ended: showsAwaits ? told : ended });
   return trace;
 }
