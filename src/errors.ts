@@ -56,7 +56,7 @@ const retryable = {
 const final = {
   "invalid-option": "An option is missing or wrong. The message names the option, its rule and the value.",
   "invalid-handler":
-    "A handler tried to commit or to roll back, passed undefined to sql, wrote through the consumer's pool, used its ORM outside the transaction, left out tenant in a call of a consumer's outbox, ended inside a nested transaction, or returned a list with work that would not run. To undo changes, throw an error. Use the db that the handler gets.",
+    "A handler tried to commit or to roll back, passed undefined to sql, wrote outside its transaction, left out tenant in a call of a consumer's outbox, ended inside a nested transaction, or returned a list with work that would not run. To undo changes, throw an error. Use the db that the handler gets.",
   "invalid-result":
     "With keepResults, a handler returned something that JSON cannot hold, or too much. Its changes were rolled back, and the message is in quarantine.",
   "not-a-transaction":

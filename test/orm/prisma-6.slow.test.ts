@@ -29,7 +29,7 @@ for (const transactions of ["own", "shared"] as const)
     assert.equal((await route.process(messageOf("d"))).outcome, "duplicate");
 
     assert.notEqual(await handle((_, { db }) => create(db, "a").catch(ignore)), "applied");
-    assert.match(await handle(async () => void (await write("outside"))), /Use the db/);
+    assert.match(await handle(async () => void (await write("outside"))), /Use the tx or db/);
     assert.deepEqual(await takeRows(), [..."acd"]);
   });
 

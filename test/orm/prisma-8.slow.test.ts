@@ -181,7 +181,7 @@ const without = (begun: Begun, ...names: unknown[]): Begun =>
     },
   });
 
-test("a Prisma whose statements outside transactions cannot be seen is refused, each time", async (t) => {
+test("a Prisma whose use outside transactions cannot be seen is refused, each time", async (t) => {
   const { pool, schema, inboxWith } = await testOrm(t, "Prisma 8");
   const orm = await prisma8Client(schema, { pg: pool });
   delete runtimeOf(orm).driver;
@@ -215,7 +215,6 @@ for (const cursor of [undefined, { batchSize: 1 }])
 
 test("a handler cannot write through a method that a later Prisma adds to its driver", async (t) => {
   const { url, schema, inboxWith, balance } = await testOrm(t, "Prisma 8");
-  // Not the store's pool, which would refuse the write itself.
   const pool = new pg.Pool({ connectionString: url });
   onTestEnd(t, () => pool.end());
   const orm = await prisma8Client(schema, { pg: pool });

@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import pg from "pg";
 import { DataSource, EntitySchema, type EntityManager } from "typeorm";
-import { idempotent, sql, versions, type MessageHandler, type Setup } from "../../src/index.ts";
+import { detached, idempotent, sql, versions, type MessageHandler, type Setup } from "../../src/index.ts";
 import { sent } from "../../src/relay.ts";
 import { batch } from "../support/route.ts";
 import { testUrl } from "../support/postgres.ts";
@@ -137,7 +137,7 @@ export const wrong: Readonly<Record<string, Mistake>> = {
       url.pathname = rows[0]!.name;
       const client = new pg.Client({ connectionString: url.href });
       await client.connect();
-      await client.query("update account set balance = balance + $1", [read(message).amount]);
+      await detached(() => client.query("update account set balance = balance + $1", [read(message).amount]));
       await client.end();
     },
     found: "a crash before the commit",

@@ -106,7 +106,7 @@ export class OutsideWrites implements OutsideWatch {
     if (this.#watched.database.isKnownOther(sender)) return false;
     // A timer may outlive its handler for ever. After its first write, there is nothing more to learn.
     if (this.#written !== undefined && this.#run.state !== "running" && !this.#hasRefusedBranch) return false;
-    return changesData(text) || (this.#usesOrm && /^\s*select\b/i.test(text) && !onlyReads(text));
+    return changesData(text) || (this.#usesOrm && mayWrite(text));
   }
 
   async judge(statement: OutsideStatement): Promise<void> {
@@ -189,6 +189,10 @@ export class WroteOutside extends InboxError {
     );
   }
 }
+
+/** A function may write, too. That suspicion only counts for a handler that has used its consumer's ORM in place of `db`. */
+const mayWrite = (text: string): boolean =>
+  /^\s*(?:select|with|create|alter|drop)\b/i.test(text) && !onlyReads(text);
 
 /** Whether the synchronous part of a stack has the application's code. In a bundle, all code counts as that. */
 function isCalledByUser(trace: unknown): boolean {

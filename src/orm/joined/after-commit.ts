@@ -26,7 +26,7 @@ export function afterCommit(callback: () => unknown): Promise<void> {
 
 /**
  * Runs a function as if no handler had called it, and returns its result. Joined clients use their own connections in it and in all
- * that it starts, and it may write through the consumer's pool. Use it for work that outlives a handler, such as a timer. Its writes are not rolled back with the handler's.
+ * that it starts, and it may write through any pool. Use it for work that outlives a handler, such as a timer. Its writes are not rolled back with the handler's.
  *
  * @remarks
  * Without it, a timer belongs to the handler that starts it. If that handler rolls back, all later queries of the timer throw. If only its

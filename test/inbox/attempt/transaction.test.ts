@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { postgres, sql, type HandlerTx, type MessageHandler } from "../../../src/index.ts";
+import { detached, postgres, sql, type HandlerTx, type MessageHandler } from "../../../src/index.ts";
 import { faultProxy } from "../../support/fault-proxy.ts";
 import { testPool } from "../../support/postgres.ts";
 import { gate, message, recordEffect, testInbox } from "../support.ts";
@@ -183,7 +183,7 @@ test("warns once when handlers write elsewhere than into their transaction (CLM-
   await careful.processBatch(some("m"), recordEffect);
   await careless.processBatch(
     some("m"),
-    async ({ id }) => void (await pool.query("insert into applied values ($1)", [id])),
+    async ({ id }) => void (await detached(() => pool.query("insert into applied values ($1)", [id]))),
   );
   assert.equal(logged.filter((line) => line.includes('"careful"')).length, 0);
   assert.equal(logged.filter((line) => line.includes('"careless"') && line.includes("tx")).length, 1);

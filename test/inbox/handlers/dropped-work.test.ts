@@ -4,6 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { format } from "node:util";
 import { runInNewContext } from "node:vm";
 import {
+  detached,
   byType,
   PermanentError,
   quarantine,
@@ -147,7 +148,7 @@ test("correct handlers are not failed", async (t) => {
     "copied with a name": async ({ id }, { tx }) => void (await tx.query({ ...book(id), name: "book" })),
     "run on another pool": async ({ id }) => {
       const { text, values } = book(id);
-      await pool.query(text, [...values]);
+      await detached(() => pool.query(text, [...values]));
     },
     "joined from fragments": ({ id }) => statement(`${book(id).text} ${sql`returning 1`.text}`, [id]),
     nested: ({ id }) => [sql`select ${sql`upper(${"a value"})`}::text`, book(id)],
