@@ -7,6 +7,7 @@ import postgresJs4 from "postgres-4";
 import { defineConsumer, detached, sql, type MessageHandler } from "../../src/index.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
+import { resultOf } from "../support/failed-call.ts";
 import { gate, until } from "../support/wait.ts";
 import { books, message, quietly, shop } from "./support.ts";
 
@@ -49,11 +50,8 @@ const drivers: Record<string, (url: string) => Client> = {
 /** A consumer with its own pool, and the application's pool beside it. */
 async function application(t: TestContext, connect: (url: string) => Client) {
   const own = await shop(t);
-  const clientOf = (url: string): Client => {
-    const client = connect(url);
-    onTestEnd(t, () => client.pool.end());
-    return client;
-  };
+  const app = connect(own.url);
+  onTestEnd(t, () => app.pool.end());
   let current: MessageHandler;
   const handler: MessageHandler = (given, context) => current(given, context);
   const pool = () => connect(own.url).pool;
@@ -61,12 +59,11 @@ async function application(t: TestContext, connect: (url: string) => Client) {
   return {
     ...own,
     consumer,
-    clientOf,
-    app: clientOf(own.url),
+    app,
     use: (given: MessageHandler) => void (current = given),
     process(id: string, given: MessageHandler) {
       current = given;
-      return consumer.route("a").process(message(id));
+      return consumer.route("a").process(message(id)).catch(resultOf);
     },
     /** Waits for so many rows, and empties the table. */
     async take(count: number) {
@@ -79,7 +76,7 @@ async function application(t: TestContext, connect: (url: string) => Client) {
 
 for (const [name, connect] of Object.entries(drivers)) {
   test(`${name}: correct programs are not refused`, async (t) => {
-    const { app, clientOf, process, take } = await application(t, connect);
+    const { app, process, take } = await application(t, connect);
     const passes = async (id: string, handler: MessageHandler): Promise<void> => {
       const { outcome, error } = await process(id, handler);
       assert.deepEqual([outcome, error], ["applied", undefined], id);
@@ -96,7 +93,8 @@ for (const [name, connect] of Object.entries(drivers)) {
 
     await t.test("a write to another database, also in a transaction and before a retry", async (t) => {
       const elsewhere = await shop(t);
-      const other = clientOf(elsewhere.url);
+      const other = connect(elsewhere.url);
+      onTestEnd(t, () => other.pool.end());
       let runs = 0;
       async function handler(): Promise<void> {
         await other.query(insert("alone"));
@@ -106,8 +104,6 @@ for (const [name, connect] of Object.entries(drivers)) {
       assert.equal((await process("elsewhere", handler)).outcome, "failed");
       await passes("elsewhere", handler);
       assert.deepEqual(await elsewhere.bookings(), ["alone", "first", "alone", "first"]);
-      await other.pool.end();
-      other.pool.end = () => Promise.resolve();
     });
 
     await t.test("a job queue's send in detached, also before a retry", async () => {
