@@ -61,9 +61,10 @@ for (const when of ["before", "after"])
     const texts = early ?? trace(driver);
     const outcomes: string[] = [];
     for (const id of ["pool", "client", "traced"]) outcomes.push((await route.process(message(id))).outcome);
+    const seen = texts.length;
     await app.query(write);
     assert.deepEqual(outcomes, ["rejected", "rejected", "applied"]);
     assert.deepEqual(await bookings(), ["first", "traced", "outside"]);
-    assert.equal(texts.filter((text) => text === write).length, 1);
+    assert.equal(texts.slice(seen).filter((text) => text === write).length, 1);
     assert.equal(texts.filter((text) => text.includes("'traced'")).length, 1);
   });
