@@ -114,8 +114,8 @@ export class OutsideWrites implements OutsideWatch {
     const describe = (): string => describeWrite(statement.text, traces);
     const isCertain = changesData(statement.text);
     // A callback hides who waits for it. But an ORM that calls pg in that way waits itself, so its own callers count.
-    let waiters = statement.answer === "callback" && !isCalledByUser(traces[1]) ? waitersOf() : undefined;
-    if (waiters?.isHandler === false) waiters = this.#transactions.get(statement.sender) ?? waiters;
+    const isOfOrm = statement.answer === "callback" && !isCalledByUser(traces[1]);
+    const waiters = isOfOrm ? [waitersOf(), this.#transactions.get(statement.sender)] : [];
     if (isCertain) this.#undecided.add(describe);
     this.#surroundings.context.sharing.profile.note(obstacles.outside);
     try {
@@ -123,10 +123,11 @@ export class OutsideWrites implements OutsideWatch {
       // Either way, the callers have time to reach their `await`.
       if (!(await (isSame === true ? nextTurn(true) : isSame))) return;
       if (statement.answer === "promise") {
-        waiters = waitersOf();
+        waiters.push(waitersOf());
         traces.push(stackTrace());
       }
-      if (waiters !== undefined && this.#refuses(waiters)) throw this.#refuse(describe(), waiters);
+      const seen = waiters.find((one) => one !== undefined && this.#refuses(one));
+      if (seen !== undefined) throw this.#refuse(describe(), seen);
       if (isCertain) this.#ran(describe);
     } finally {
       this.#undecided.delete(describe);
