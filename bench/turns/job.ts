@@ -5,7 +5,10 @@ export interface Side {
   readonly name: string;
   /** A file of bench/sides. */
   readonly program:
-    `${"backlog" | "kafka" | "webhook"}-${"by-hand" | "inbox"}` | "webhook-pg-boss" | "orm-inbox";
+    | `${"backlog" | "kafka" | "webhook"}-${"by-hand" | "inbox"}`
+    | "webhook-pg-boss"
+    | "orm-inbox"
+    | "stored-inbox";
   /** Takes the inbox from this commit, not from the checkout. */
   readonly commit?: string;
   /** Reads the account before it writes. Otherwise the handler is one update. */
@@ -21,6 +24,8 @@ export interface Side {
   /** Uses a joined client in place of the handler's `db`. */
   readonly joined?: boolean;
   readonly history?: boolean;
+  /** The route's option, for `stored-inbox`. */
+  readonly keyless?: "parallel";
   readonly protect?: "ids" | "versions" | "offsets" | "idempotent";
 }
 

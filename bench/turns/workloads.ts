@@ -25,6 +25,8 @@ const skewed = (): number => Math.floor(accountCount ** Math.random());
 const inbox: Side = { name: "inbox", program: "backlog-inbox" };
 const byHand: Side = { name: "by hand", program: "backlog-by-hand" };
 const service: Side = { name: "inbox", program: "webhook-inbox" };
+const stored: Side = { name: "inbox", program: "stored-inbox" };
+const parallel: Side = { ...stored, name: "inbox, parallel", keyless: "parallel" };
 const named = (side: Side): Side => ({ ...side, name: `${side.name}, named`, named: true });
 
 const usual: Omit<Workload, "title"> = {
@@ -71,6 +73,18 @@ export const workloads: Readonly<Record<string, Workload>> = {
   "ten-keys": { ...usual, title: "four replicas on ten keys", replicas: 4, account: oneOf(10) },
   "skewed-keys": { ...usual, title: "four replicas on skewed keys", replicas: 4, account: skewed },
   latency: { ...usual, title: "one awaited update, at 50 messages a second", turnSize: 80, perSecond: 50 },
+  keyless: {
+    ...usual,
+    title: "a stored backlog without keys, and one awaited update",
+    optional: true,
+    sides: [stored, parallel],
+  },
+  "keyless-shared": {
+    ...usual,
+    title: "a stored backlog without keys, and one returned update, in shared transactions",
+    optional: true,
+    sides: [stored, parallel].map((side) => ({ ...side, shared: true })),
+  },
   "effect-history": {
     ...usual,
     title: "the service with and without a history of its destination",
