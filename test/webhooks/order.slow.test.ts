@@ -107,12 +107,13 @@ for (const host of ["start", "runDue"] as const)
 
 test("a webhook that fails by itself, or has asked for a delay, is passed", async (t) => {
   for (const route of [{}, once]) {
-    const { replica, state, bookings } = await vendorShop(t, route);
+    const { replica, state, booked } = await vendorShop(t, route, { retry: { delayMs: 500 } });
     state.trouble = (id) => (id === "1" ? fail() : id === "2" ? retryIn(3_600_000) : undefined);
     const one = replica();
     await one.start();
-    assert.equal((await one.statuses(1, 3))[2], 204);
-    assert.deepEqual(await bookings(), ["a3"]);
+    // A sender that got 202 will not repeat the first webhook, so the third waits for its first retries.
+    assert.equal((await one.statuses(1, 3))[2], route === once ? 202 : 204);
+    assert.deepEqual(await booked(1), ["a3"]);
   }
 });
 

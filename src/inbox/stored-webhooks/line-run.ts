@@ -60,8 +60,8 @@ export class LineRun {
   }
 
   /** The verdict is carried out. */
-  failed({ state }: Verdict, dueInMs: number = this.#webhook.dueInMs): void {
-    this.step.round.failed(this.#webhook, state, dueInMs);
+  failed(verdict: Verdict, dueInMs: number = this.#webhook.dueInMs): void {
+    this.step.round.failed(this.#webhook, verdict, dueInMs);
     this.#end = "settled";
   }
 

@@ -30,6 +30,27 @@ export function unrelatedTypes(line: Line, type: string): ReadonlySet<string> {
   return new Set([...overtaken.map((one) => one.type), ...mixedTypes(line)]);
 }
 
+/** The default delays of these retries are at most 1, 2, 4 and 8 seconds. */
+const firstRetries = 4;
+/** Later webhooks wait for 15 seconds at most. A worker needs up to a second of that to find the retry, and then to find them. */
+const keepsPlaceMs = 14_000;
+
+/**
+ * Returns the first webhook that keeps its place although it has failed. Its sender got 202, and has gone on to the next event. Without
+ * the inbox, a sender that keeps its order would have repeated it first. So later webhooks wait for its first retries, if those are due soon.
+ *
+ * Behind two failed webhooks of its type, a webhook keeps no place. Otherwise a stream of bad events would hold up its key for good.
+ */
+export function placeKeeper(line: Line): StoredWebhook | undefined {
+  const ofType = new Map<string, number>();
+  return line.filter(hasFailed).find(({ state, type, isCopy, failures, failingMs, dueInMs }) => {
+    const earlier = ofType.get(type) ?? 0;
+    ofType.set(type, earlier + 1);
+    const isEarly = failures > 0 && failures <= firstRetries && failingMs + dueInMs <= keepsPlaceMs;
+    return isEarly && earlier < 2 && !isCopy && (state === "failing" || state === "blocking");
+  });
+}
+
 /**
  * Whether a new request must be stored behind a line.
  *
@@ -38,6 +59,7 @@ export function unrelatedTypes(line: Line, type: string): ReadonlySet<string> {
  * first while another is still being stored, as during the retries after a lost connection.
  */
 export function mustWait(line: Line, type: string): boolean {
+  if (placeKeeper(line) !== undefined) return true;
   const unrelated = unrelatedTypes(line, type);
   return line.some(
     (one) =>

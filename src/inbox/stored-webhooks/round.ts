@@ -4,6 +4,7 @@ import {
   hasFailed,
   isUntried,
   mixedTypes,
+  placeKeeper,
   repeatedTypes,
   slowRunMs,
   stateAfter,
@@ -51,6 +52,13 @@ export interface RunFailure {
   readonly deferrals: number;
 }
 
+/** Due webhooks that wait for the retry of an earlier one, which keeps its place. */
+export interface Postponed {
+  readonly positions: readonly bigint[];
+  /** The time until that retry. */
+  readonly delayMs: number;
+}
+
 export interface RoundParts {
   readonly line: Line;
   /** The positions that the worker has taken. */
@@ -76,6 +84,8 @@ export class Round {
   readonly #failed: Set<bigint>;
   readonly #left = new Set<bigint>();
   readonly #startedAt: number;
+  /** The times of a webhook count from its last failure in this round, or else from the start. */
+  readonly #failedAt = new Map<bigint, number>();
   #begunAt = 0;
   #extraSteps = 0;
   /** The oldest webhook that had failed, and is applied now. */
@@ -138,8 +148,15 @@ export class Round {
   }
 
   /** A webhook has failed, and rests for `dueInMs`. */
-  failed({ position }: StoredWebhook, state: FailedState, dueInMs: number): void {
-    this.#line = this.#line.map((one) => (one.position === position ? { ...one, state, dueInMs } : one));
+  failed({ position }: StoredWebhook, { state, isExtra }: Verdict, dueInMs: number): void {
+    if (!isExtra) {
+      this.#line = this.#line.map((one) => {
+        if (one.position !== position) return one;
+        const failingMs = one.failures === 0 ? 0 : this.#aged(one).failingMs;
+        return { ...one, state, dueInMs, failingMs, failures: one.failures + 1 };
+      });
+      this.#failedAt.set(position, this.#parts.now());
+    }
     this.#due.delete(position);
     this.#failed.add(position);
     for (const { failedSince } of this.#parts.proofs.values()) failedSince.add(position);
@@ -156,9 +173,30 @@ export class Round {
       .map(({ position }) => position);
   }
 
+  /** The due webhooks to postpone at the end. */
+  toPostpone(): Postponed | undefined {
+    const keeper = this.#keeper();
+    if (keeper === undefined || this.#due.has(keeper.position)) return undefined;
+    const positions = this.#line
+      .filter((one) => this.#due.has(one.position) && waitsFor(one, keeper))
+      .map(({ position }) => position);
+    return positions.length === 0 ? undefined : { positions, delayMs: keeper.dueInMs };
+  }
+
+  /** The `placeKeeper`, with its times as they are now. */
+  #keeper(): StoredWebhook | undefined {
+    return placeKeeper(this.#line.filter(hasFailed).map((one) => this.#aged(one)));
+  }
+
+  #aged(one: StoredWebhook): StoredWebhook {
+    const ms = this.#parts.now() - (this.#failedAt.get(one.position) ?? this.#startedAt);
+    return { ...one, dueInMs: Math.max(0, one.dueInMs - ms), failingMs: one.failingMs + ms };
+  }
+
   /** The oldest due webhook. A new one comes before the retries of others, unless only that would let it overtake them. */
   #firstDue(): StoredWebhook | undefined {
-    const due = this.#line.filter(({ position }) => this.#due.has(position));
+    const keeper = this.#keeper();
+    const due = this.#line.filter((one) => this.#due.has(one.position) && !waitsFor(one, keeper));
     const at = due.findIndex(({ state }) => state === "untried");
     if (at <= 0) return due[0];
     const { type } = due[at]!;
@@ -221,6 +259,10 @@ export class Round {
     return applies && !proof.failedSince.has(position) ? proof : undefined;
   }
 }
+
+/** Whether a webhook waits for one that keeps its place. One that has asked for a delay has given up its own. */
+const waitsFor = ({ position, state }: StoredWebhook, keeper: StoredWebhook | undefined): boolean =>
+  keeper !== undefined && position > keeper.position && state !== "unordered";
 
 /** The other types of which two webhooks have failed since a proof. The rest of such a type need not be tried. */
 function brokenTypes(line: Line, working: string, { failedSince }: Proof): ReadonlySet<string> {

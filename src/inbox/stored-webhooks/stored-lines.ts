@@ -1,10 +1,11 @@
 import { hasRouteKey } from "../../message/keyless.ts";
 import { takeAlso, tenantKeyOf, type TakenMessage } from "../../store/queue/take.ts";
+import { putBackRetries } from "../../store/queue/limited-retries.ts";
 import { readLines } from "../../store/queue/webhook-lines.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { LineRun, type RunEnd } from "./line-run.ts";
 import { longestWaits, type Line } from "./order-rule.ts";
-import { Round, type Proofs, type Step } from "./round.ts";
+import { Round, type Postponed, type Proofs, type Step } from "./round.ts";
 import { reschedule } from "../../store/queue/reschedule.ts";
 
 /** What the rounds need of a worker. */
@@ -24,6 +25,8 @@ interface Hand {
 }
 
 const mostProofs = 1_000;
+/** A retry that is due may not be in the next take. */
+const shortestWaitMs = 20;
 
 /** Carries out a `Round` for each key of which a worker has taken webhooks. */
 export class StoredLines {
@@ -88,6 +91,8 @@ export class StoredLines {
       isHindered = step === "held";
       const resting = round.toWake().map(String);
       if (resting.length > 0) await reschedule(store, resting, { delayMs: 0, haveFailed: true });
+      const postponed = step === "over" ? round.toPostpone() : undefined;
+      if (postponed !== undefined) await this.#postpone(postponed);
     } catch (error) {
       this.#warn(error);
     }
@@ -118,6 +123,14 @@ export class StoredLines {
       return end;
     });
     return !(await Promise.all(ends)).includes("interrupted");
+  }
+
+  /** Lets webhooks wait in the table. In hand, they would keep their slot and the room of other keys. */
+  async #postpone({ positions, delayMs }: Postponed): Promise<void> {
+    const { store, keeper } = this.#context;
+    const waitMs = Math.max(delayMs, shortestWaitMs);
+    await putBackRetries(store, positions.map(String), waitMs);
+    keeper?.soon(waitMs);
   }
 
   #warn(error: unknown): undefined {

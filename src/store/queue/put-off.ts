@@ -54,7 +54,8 @@ const scheduleSql = `
 update inbox.waiting
    set state = 'scheduled', due_at = statement_timestamp() + $2::float8 * interval '1 millisecond', attempts = $3::int,
        deferrals = $4::int, last_failed_at = statement_timestamp(), last_code = $5::text, last_error = $6::text,
-       holds_key = $7::boolean, overtaken_as = $8::text
+       holds_key = $7::boolean, overtaken_as = $8::text,
+       first_failed_at = case when attempts + deferrals > 0 then coalesce(first_failed_at, last_failed_at) end
  where position = $1::text::bigint`;
 
 /** By primary key, under the lock of `hold`. */

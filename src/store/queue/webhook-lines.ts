@@ -58,12 +58,17 @@ type WebhookRow = readonly [
   state: WebhookState,
   isCopy: boolean,
   dueInMs: number,
+  failures: number,
+  failingMs: number | null,
 ];
 
 function parseLines(text: string | null | undefined, count: number): Lines {
   const lines = Array.from({ length: count }, (): StoredWebhook[] => []);
-  for (const [key, position, type, state, , dueInMs] of JSON.parse(text ?? "[]") as WebhookRow[])
-    lines[key - 1]!.push({ position: BigInt(position), type: type ?? "", state, dueInMs });
+  for (const row of JSON.parse(text ?? "[]") as WebhookRow[]) {
+    const [key, position, type, state, isCopy, dueInMs, failures, failingMs] = row;
+    const failed = { failures, failingMs: failingMs ?? 0 };
+    lines[key - 1]!.push({ position: BigInt(position), type: type ?? "", state, isCopy, dueInMs, ...failed });
+  }
   return lines;
 }
 

@@ -9,6 +9,8 @@
  * - `overtaken`: it has failed again after a webhook of another type worked. Failures of its type now block only that type.
  * - `isolated`: it has failed again after a webhook of its own type worked. After two of these, failures of that type block nothing.
  * - `unordered`: it has asked for a delay, lacks its encryption key, or is too slow for a scheduled call. Nothing waits for it.
+ *
+ * During its first retries, all later webhooks wait for one that is `blocking` or `failing`. See `placeKeeper`.
  */
 export type WebhookState = "untried" | "held" | "untried-copy" | FailedState;
 
@@ -23,6 +25,12 @@ export interface StoredWebhook {
   readonly state: WebhookState;
   /** The time until its next attempt. 0: it is due. */
   readonly dueInMs: number;
+  /** Whether its sender got an error, and so may repeat it. */
+  readonly isCopy: boolean;
+  /** How often it has failed. */
+  readonly failures: number;
+  /** The time since the first of those failures. */
+  readonly failingMs: number;
 }
 
 /** The columns of `waiting` that hold the state. */

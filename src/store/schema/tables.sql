@@ -215,6 +215,8 @@ create table inbox.waiting (
   put_off_until      timestamptz,
   -- The HTTP status that the sender of this webhook gets until it is applied, because a 2xx would mislead it.
   refused_with       smallint,
+  -- When a message began to fail. It is null after the first failure, because last_failed_at has that time.
+  first_failed_at    timestamptz,
   constraint waiting_pkey primary key (position),
   constraint waiting_state check (state in ('ready', 'scheduled', 'behind', 'quarantined', 'discarded')),
   constraint waiting_due check ((state = 'scheduled') = (due_at is not null))

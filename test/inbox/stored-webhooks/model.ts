@@ -13,9 +13,18 @@ export interface Rule {
   readonly mustWait: typeof mustWait;
 }
 
-/** What someone outside can see. `idle`: the worker has nothing to do. */
+/** What someone outside can see. `accepted`: its sender got 202. `idle`: the worker has nothing to do. */
 export interface Seen {
-  readonly what: "stored" | "failed" | "rolled back" | "applied" | "idle" | "cause ends" | "restart";
+  readonly what:
+    | "stored"
+    | "accepted"
+    | "failed"
+    | "rolled back"
+    | "applied"
+    | "idle"
+    | "cause ends"
+    | "restart"
+    | "call ends";
   readonly webhook: number;
   readonly at: number;
 }
@@ -25,6 +34,9 @@ interface Row {
   dueAt: number;
   attempts: number;
   deferrals: number;
+  isCopy: boolean;
+  failures: number;
+  failedAt?: number;
 }
 
 const policies = new Map([30_000, undefined].map((ms) => [ms, retryPolicies({ maxDelayMs: ms }, limits)]));
@@ -71,7 +83,10 @@ export class Model {
       const at = Math.min(workAt, this.#arrivalAt());
       if (at === Infinity) break;
       if (dueAt > this.#now) this.#see("idle");
-      if (host === "schedule" && at > this.#now) this.#proofs = new Map();
+      if (host === "schedule" && at > this.#now) {
+        this.#proofs = new Map();
+        this.#see("call ends");
+      }
       this.#now = Math.max(this.#now, at);
       if (this.#arrivalAt() <= this.#now) this.#receive(this.#arrived++);
       else this.#work();
@@ -88,8 +103,16 @@ export class Model {
   }
 
   #store(webhook: number, state: WebhookState, delayMs = 0): void {
-    this.#rows[webhook] = { state, dueAt: this.#now + delayMs, attempts: 0, deferrals: 0 };
+    this.#rows[webhook] = {
+      state,
+      dueAt: this.#now + delayMs,
+      attempts: 0,
+      deferrals: 0,
+      isCopy: false,
+      failures: 0,
+    };
     this.#see("stored", webhook);
+    if (state === "untried" || state === "held") this.#see("accepted", webhook);
   }
 
   #storeArrivals(upTo: number, state: WebhookState): void {
@@ -106,6 +129,9 @@ export class Model {
         type: this.#history.types[i]!,
         state: row.state,
         dueInMs,
+        isCopy: row.isCopy,
+        failures: row.failures,
+        failingMs: this.#now - (row.failedAt ?? this.#now),
       });
     });
     return line;
@@ -157,6 +183,9 @@ export class Model {
     const ownState = kept.answer === "error" ? "untried-copy" : "failing";
     const state = cause === "asked" ? "unordered" : kept.holdsKey ? "blocking" : ownState;
     this.#store(webhook, state, !isRepeated ? 0 : cause === "asked" ? askedMs : this.#retry.counted.delayMs);
+    const isCopy = kept.answer === "error";
+    Object.assign(this.#rows[webhook]!, { isCopy, failures: 1, failedAt: this.#now });
+    if (!isCopy) this.#see("accepted", webhook);
     for (const row of this.#rows) if (row?.state === "held") row.state = "untried";
   }
 
@@ -188,6 +217,8 @@ export class Model {
         if (cause !== undefined) break;
       }
     for (const position of round.toWake()) this.#rows[Number(position)]!.dueAt = this.#now;
+    const { positions: postponed = [], delayMs = 0 } = round.toPostpone() ?? {};
+    for (const position of postponed) this.#rows[Number(position)]!.dueAt = this.#now + delayMs;
   }
 
   #fail(round: Round, step: Step, webhook: StoredWebhook, cause: Cause): void {
@@ -199,7 +230,7 @@ export class Model {
       isScheduled,
       deferrals: row.deferrals,
     });
-    if (verdict.isExtra) return round.failed(webhook, verdict.state, webhook.dueInMs);
+    if (verdict.isExtra) return round.failed(webhook, verdict, webhook.dueInMs);
     const counts = cause === "own";
     const { code, deferrals, overtakenAs } = columnsOf(verdict.state, {
       code: codes[cause],
@@ -229,6 +260,8 @@ export class Model {
     row.state = verdict.state;
     row.deferrals = deferrals;
     row.dueAt = this.#now + delayMs;
-    round.failed(webhook, verdict.state, delayMs);
+    row.failures++;
+    row.failedAt ??= this.#now;
+    round.failed(webhook, verdict, delayMs);
   }
 }

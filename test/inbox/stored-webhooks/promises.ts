@@ -52,12 +52,25 @@ function lookedLikeGlitch({ types, fails }: History, seen: readonly Seen[], webh
   );
 }
 
+/** Whether a webhook before this one got 202, and had first failed at most 15 seconds before a time. */
+function isKeptFor(seen: readonly Seen[], webhook: number, at: number): boolean {
+  return upTo(webhook).some((earlier) => {
+    const failedAt = seen[indexOf(seen, "failed", earlier)]?.at ?? Infinity;
+    return indexOf(seen, "accepted", earlier) < Infinity && failedAt <= at && at <= failedAt + 15_000;
+  });
+}
+
 export const promises = {
   "a webhook runs only when each earlier one is applied or stored": (_, seen) => {
     const settled = new Set<number>();
     return seen.every(({ what, webhook }) => {
       if (what === "stored" || what === "applied") settled.add(webhook);
-      return what === "stored" || webhook < 0 || upTo(webhook).every((earlier) => settled.has(earlier));
+      return (
+        what === "stored" ||
+        what === "accepted" ||
+        webhook < 0 ||
+        upTo(webhook).every((earlier) => settled.has(earlier))
+      );
     });
   },
 
@@ -68,15 +81,46 @@ export const promises = {
       (one) => lookedGood(history, seen, one) || lookedLikeGlitch(history, seen, one),
     ),
 
-  "a good webhook waits for no timer, and for a limited number of failed runs": (history, seen) =>
+  "a webhook that got 202 keeps its place after a glitch, unless two of its type have failed before it": (
+    { types, fails, failsAfterMs, host },
+    seen,
+  ) =>
+    upTo(types.length).every((webhook) => {
+      const bad = upTo(webhook).filter((one) => fails[one] !== "-");
+      if (fails[webhook] !== "g" || indexOf(seen, "accepted", webhook) === Infinity) return true;
+      if (bad.filter((one) => types[one] === types[webhook]).length > 1) return true;
+      // Slow failures of others use up its 15 seconds, and so does the wait for a scheduled call. Such a call has no time for a slow retry.
+      const [isSlow, isScheduled] = [failsAfterMs >= 1_000, host === "schedule"];
+      if (bad.length > 0 ? isSlow || isScheduled : isSlow && isScheduled) return true;
+      const later = upTo(types.length).slice(webhook + 1);
+      return later.every((one) => indexOf(seen, "applied", one) > indexOf(seen, "applied", webhook));
+    }),
+
+  "a good webhook waits only for first retries, and for a limited number of failed runs": (history, seen) =>
     upTo(history.types.length).every((webhook) => {
       if (history.fails[webhook] !== "-") return true;
       const wait = seen.slice(indexOf(seen, "stored", webhook), indexOf(seen, "applied", webhook));
       const count = (what: Seen["what"]) => wait.filter((one) => one.what === what).length;
       const bad = upTo(webhook).filter((one) => history.fails[one] !== "-").length;
       const runsOfEach = isSimple(history) ? 2 : 2 + count("rolled back");
+      // A schedule goes on only with its next call.
+      const idleUntil = wait.flatMap(({ what, at }, i) => {
+        if (what !== "idle") return [];
+        const next = wait[i + 1] ?? seen[indexOf(seen, "applied", webhook)]!;
+        return history.host === "schedule"
+          ? at
+          : next.at - (next.what === "failed" ? history.failsAfterMs : 0);
+      });
+      if (!idleUntil.every((at) => isKeptFor(seen, webhook, at))) return false;
+      // Each of the first retries may run the earlier bad webhooks again.
+      const retries = upTo(webhook)
+        .filter((one) => history.fails[one] !== "-")
+        .reduce(
+          (sum, one, earlier) => sum + (indexOf(seen, "accepted", one) < Infinity ? 4 * (earlier + 1) : 0),
+          0,
+        );
       // The run during which it was stored may come on top, and a restart begins the count again.
-      return count("idle") === 0 && count("failed") <= runsOfEach * bad * (1 + count("restart")) + 1;
+      return count("failed") <= runsOfEach * bad * (1 + count("restart")) + retries + 1;
     }),
 
   "all are applied once, and a service continues within maxDelayMs": (history, seen) => {
@@ -100,7 +144,7 @@ export const promises = {
   "a process rolls back a webhook at most once, and after a simple fault a type": (history, seen) => {
     const tried = new Set<string | number>();
     return seen.every(({ what, webhook }) => {
-      const endsCall = what === "idle" && history.host === "schedule" && !isSimple(history);
+      const endsCall = what === "call ends" && !isSimple(history);
       if (what === "restart" || endsCall) tried.clear();
       if (what !== "rolled back") return true;
       const one = isSimple(history) ? history.types[webhook]! : webhook;

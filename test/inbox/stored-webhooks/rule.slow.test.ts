@@ -30,7 +30,11 @@ const faults: Record<keyof typeof promises, readonly [right: string, wrong: stri
     "hasFailed(webhook) ? hasFailed(one)",
     "false ? hasFailed(one)",
   ],
-  "a good webhook waits for no timer, and for a limited number of failed runs": [
+  "a webhook that got 202 keeps its place after a glitch, unless two of its type have failed before it": [
+    "failures <= firstRetries",
+    "false",
+  ],
+  "a good webhook waits only for first retries, and for a limited number of failed runs": [
     "this.#failed.add(position);",
     "",
   ],

@@ -21,7 +21,8 @@ begin
     seen := 0;
     -- By waiting_key, which alone has this order. A parked key has its own line.
     for stored in
-      select w.position, w.message_type, w.last_code, w.deferrals, w.attempts, w.failed_deliveries, w.overtaken_as
+      select w.position, w.message_type, w.last_code, w.deferrals, w.attempts, w.failed_deliveries, w.overtaken_as, w.due_at,
+             coalesce(w.first_failed_at, w.last_failed_at) as failed_at
         from inbox.waiting w
        where w.queue = queue_name and w.source || '' = any (sources)
          and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
@@ -35,7 +36,10 @@ begin
       kind := concat_ws(' ', state_now, stored.failed_deliveries is null, stored.message_type);
       continue when cardinality(array_positions(kinds, kind)) = 2;
       kinds := kinds || kind;
-      ahead := ahead || json_build_array(n, stored.position::text, stored.message_type, state_now, stored.failed_deliveries is not null, 0);
+      ahead := ahead || json_build_array(n, stored.position::text, stored.message_type, state_now, stored.failed_deliveries is not null,
+                                         greatest(0, ceil(extract(epoch from stored.due_at - clock_timestamp()) * 1000)),
+                                         stored.attempts + stored.deferrals,
+                                         ceil(extract(epoch from clock_timestamp() - stored.failed_at) * 1000));
       exit when state_now = 'untried';
     end loop;
   end loop;

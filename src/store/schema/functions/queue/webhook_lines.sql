@@ -20,7 +20,8 @@ begin
     later := 0;
     -- By waiting_key, which alone has this order.
     for stored in
-      select w.position, w.message_type, w.last_code, w.deferrals, w.attempts, w.failed_deliveries, w.overtaken_as, w.due_at, w.holds_key
+      select w.position, w.message_type, w.last_code, w.deferrals, w.attempts, w.failed_deliveries, w.overtaken_as, w.due_at, w.holds_key,
+             coalesce(w.first_failed_at, w.last_failed_at) as failed_at
         from inbox.waiting w
        where w.queue = queue_name and w.source || '' = any (sources)
          and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
@@ -40,7 +41,8 @@ begin
                         else inbox.webhook_state(stored.last_code, stored.deferrals, stored.attempts, stored.failed_deliveries,
                                                  stored.overtaken_as, due_in_ms = 0) end;
       webhooks := webhooks || json_build_array(n, stored.position::text, stored.message_type, state_now,
-                                               stored.failed_deliveries is not null, due_in_ms);
+                                               stored.failed_deliveries is not null, due_in_ms, stored.attempts + stored.deferrals,
+                                               ceil(extract(epoch from now_at - stored.failed_at) * 1000));
     end loop;
   end loop;
   return array_to_json(webhooks)::text;
