@@ -5,7 +5,6 @@
 // So this format builds the id from the notification's attributes.
 //
 // It needs the default payload format, `json`, and either a pull subscription or a wrapped push.
-// The inbox cannot see that a custom format finds keys, so a pull route also needs `keyless: "parallel"`.
 // Notifications can arrive in any order, so compare `objectGeneration` if your handler must know which
 // version of a file is the latest.
 import { formats } from "transactional-inbox";

@@ -64,6 +64,8 @@ export interface Scenario extends Plot {
   /** Whether the replicas hear of single jobs from their commits: a handler requests each effect, and a replica accepts each message. */
   readonly hearsCommits: boolean;
   readonly webhooks?: Webhooks | undefined;
+  /** The option of the worker's routes. */
+  readonly keyless?: "parallel" | undefined;
   /** A second consumer in the same schema. It uses the same destination name, tenants, keys and ids, but has its own receiver. */
   readonly neighbor?: Scenario | undefined;
   /** Whether the neighbor starts before this consumer, and so gets the first slots. */

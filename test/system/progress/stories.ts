@@ -205,11 +205,15 @@ function withNeighbor(scenario: Scenario, random: Random, slots: Slots): Scenari
   return { ...scenario, neighbor, isNeighborFirst: random.chance(0.5) };
 }
 
-/** A new webhook may overtake one that has failed, so only the last job of a key keeps its failures. */
+/**
+ * A webhook that got 202 keeps its place for its first retries. The next one may overtake it after a long failure, or if its sender got an
+ * error, as with a schedule or in trouble. In those cases, only the last job of a key keeps its failures.
+ */
 function withWebhooks(scenario: Scenario, random: Random): Scenario {
+  const gets202 = !scenario.isScheduled && scenario.trouble === undefined;
   const jobs = scenario.jobs.map((job, n, all) =>
     all.slice(n + 1).some(({ tenant, key }) => tenant === job.tenant && key === job.key)
-      ? { ...job, failures: 0, hangs: false }
+      ? { ...job, failures: gets202 && job.callMs < 4_000 ? (job.failures ?? 0) : 0, hangs: false }
       : job,
   );
   // An operator can pause only a route that a process has reported, and the first scheduled call comes later.
@@ -231,5 +235,7 @@ export function scenarioOf(seed: number, replicas: number, slots: Slots): Scenar
   const scenario = { ...plot, seed, story, part, consumer, replicas, trouble, isScheduled, hearsCommits };
   const extras = randomFor(seed, "extras");
   if (isRelay) return extras.chance(0.2) ? withNeighbor(scenario, extras, slots) : scenario;
-  return plot.routes === undefined && extras.chance(0.35) ? withWebhooks(scenario, extras) : scenario;
+  return plot.routes === undefined && extras.chance(0.35)
+    ? withWebhooks(scenario, extras)
+    : { ...scenario, keyless: extras.pick([undefined, "parallel"] as const) };
 }

@@ -16,11 +16,19 @@ export const failedByItself = ({ journal }: World, letter: Letter): boolean =>
 const failedTogether = (world: World, one: Letter, other: Letter): boolean =>
   causes.some((cause) => hasEnded(world, one, cause) && hasEnded(world, other, cause));
 
+/** Whether a webhook that fails once had its 202 before `other` was sent. After the first phase, a jump of the clock may end its 15 seconds. */
+function keepsPlace({ journal }: World, letter: Letter, other: Letter): boolean {
+  const [own, later] = [journal.deliveriesOf(letter)[0]!, journal.deliveriesOf(other)[0]!];
+  const isAccepted = own.answer?.status === "202" && own.answeredAt < later.sentAt;
+  return letter.trait === "flaky" && isAccepted && journal.runsOf(other)[0]?.phase === "before";
+}
+
 /** Returns the promise that is broken if `other` was booked before `letter`. `at` names the run that booked it. */
 function brokenBy(world: World, letter: Letter, other: Letter, at: number): PromiseName | undefined {
   const { journal, way } = world;
   if (other.trait === "refund") return undefined;
   if (world.has("versions")) return other.version > letter.version ? "a key keeps its order" : undefined;
+  if (keepsPlace(world, letter, other)) return "a key keeps its order";
   // A refund takes its place when the operator applies it.
   if (letter.trait === "refund" || (!way.parksKeys && failedByItself(world, letter))) return undefined;
 

@@ -87,6 +87,13 @@ export class Books {
     if (!this.faults.has(kind)) this.faults.set(kind, { kind, text });
   }
 
+  /** Whether two stored messages without a key must not run at the same time. Neither waits for the other's retry. */
+  takeTurns({ job }: Entry, { job: other }: Entry): boolean {
+    const { part, webhooks, keyless } = this.scenario;
+    if (part !== "worker" || webhooks !== undefined || keyless === "parallel") return false;
+    return (job.key ?? other.key) === undefined && job.tenant === other.tenant && job.route === other.route;
+  }
+
   /** Whether nothing more needs to happen to a job. */
   isOver(entry: Entry): boolean {
     return Math.min(entry.succeededAt, entry.cancelledAt, expiryOf(entry)) <= this.time;

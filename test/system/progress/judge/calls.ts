@@ -43,7 +43,8 @@ function judgeOrder(books: Books, entry: Entry, call: Call): void {
   if (later !== undefined && cutAt > time) books.fault("order", `${text}, after ${later.job.id}`);
   // A handler whose connection is lost runs on, but cannot commit.
   const counts = (one: Call): boolean => isRunning(one) && !isOrphan(books, one);
-  const running = entry.line.find((one) => one.calls.some(counts));
+  const rivals = [...entry.line, ...books.entries.values().filter((one) => books.takeTurns(one, entry))];
+  const running = rivals.find((one) => one.calls.some(counts));
   if (running !== undefined) books.fault("overlap", `${text}, while ${running.job.id} was running`);
 }
 

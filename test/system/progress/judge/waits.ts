@@ -84,6 +84,7 @@ export class Waits {
   #isHeldBack(entry: Entry, recent: readonly Call[]): boolean {
     const { scenario, calls, time } = this.#books;
     const { tenant } = entry.job;
+    if (recent.some(({ entries }) => this.#books.takeTurns(entries[0]!, entry))) return true;
     if (scenario.rateLimit !== undefined) {
       // A limit is spent in small parts, so only a second with less than half of it counts as idle.
       const { max = Infinity, maxPerTenant = Infinity } = scenario.rateLimit;

@@ -51,7 +51,9 @@ export function consumerOf(parts: ConsumerParts): Consumer {
     retry,
     lanes: books.scenario.calls,
     handlerTimeoutMs: timeoutMs,
-    routes: Object.fromEntries(routes.map((one) => [one, { ...route, handler }])),
+    routes: Object.fromEntries(
+      routes.map((one) => [one, { ...route, keyless: books.scenario.keyless, handler }]),
+    ),
   });
 }
 
