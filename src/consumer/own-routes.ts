@@ -35,9 +35,14 @@ export function checkRouteNames(
 }
 
 /** Returns what a relay must know of a route. */
-export function ownRoute({ name: consumer, routes }: ConsumerDefinition, name: string): OwnRoute {
+export function ownRoute({ name: consumer, routes, protect }: ConsumerDefinition, name: string): OwnRoute {
   const route = routes[name]!;
-  return { consumer, storesAs: namesOf(name, route)[0]!, takesWebhooks: route.webhook !== undefined };
+  return {
+    consumer,
+    storesAs: namesOf(name, route)[0]!,
+    takesWebhooks: route.webhook !== undefined,
+    isParallel: route.keyless === "parallel" || (route.protect ?? protect)?.kind === "versions",
+  };
 }
 
 /** Returns the `failureRoute` of each destination that has one. */

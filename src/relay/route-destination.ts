@@ -1,4 +1,5 @@
 import { ignore, InboxError } from "../errors.ts";
+import { keyOfRoute } from "../message/keyless.ts";
 import { noRequest, requestHeader } from "../message/stored-webhook.ts";
 import { dueTimes } from "../store/effects/due-times.ts";
 import { detourName } from "../store/many-schemas/detour-name.ts";
@@ -18,6 +19,8 @@ export interface OwnRoute {
   /** The name under which its messages are stored. */
   readonly storesAs: string;
   readonly takesWebhooks: boolean;
+  /** Whether its messages without a key need no stand-in. */
+  readonly isParallel: boolean;
 }
 
 /** Names the stores in a destination's context: that of the effects, and that of the home schema. */
@@ -29,10 +32,11 @@ export interface ContextWithStores extends DeliveryContext {
   readonly [ownStores]: () => { readonly store: Store; readonly home: Store };
 }
 
-/** Gives an effect the producer and the headers that its message has on a route of its own consumer. */
+/** Gives an effect the producer, the key and the headers that its message has on a route of its own consumer. */
 export const forOwnRoute = <Content extends EffectContent>(route: OwnRoute, effect: Content): Content => ({
   ...effect,
   producer: outboxProducer(effect.destination, effect.producer),
+  key: effect.key ?? (route.isParallel ? undefined : keyOfRoute(route.storesAs, effect.tenant)),
   headers: route.takesWebhooks ? { ...effect.headers, [requestHeader]: noRequest } : effect.headers,
 });
 

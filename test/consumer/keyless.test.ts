@@ -164,3 +164,20 @@ test("a handler without a key may store and process other messages of its own ro
   await consumer.start(quietly);
   assert.deepEqual(await booked(3), entries(["inner", "outer", "stored"]));
 });
+
+test("effects without a key for an own route run one at a time, and pass one that is in quarantine", async (t) => {
+  const { open, booked, admin } = await releases(t);
+  const handler: MessageHandler = (one, context) =>
+    one.id === "bad" ? quarantine("ask first") : counts(one, context);
+  const requests: MessageHandler = ({ id }, { outbox }) => {
+    for (const one of id === "first" ? ["bad"] : ids)
+      outbox.send({ destination: "later", id: one, json: {} });
+  };
+  const routes = { orders: { handler: requests }, reminders: { handler } };
+  const replicas = [1, 2].map(() => open(routes, { destinations: { later: { route: "reminders" } } }));
+  await Promise.all(replicas.map((one) => one.start(quietly)));
+  await replicas[0]!.route("orders").process(message("first"));
+  await until(async () => (await admin.countQuarantine()) === 1);
+  await replicas[0]!.route("orders").process(message("second"));
+  assert.equal(new Set(await booked(ids.length)).size, ids.length);
+});

@@ -43,7 +43,6 @@ export function nats(options: NatsOptions): NatsSource {
     name: `nats:${settings.stream}/${settings.consumer}`,
     format: settings.format,
     tenant: options.tenant,
-    lacksKeys: () => options.key === undefined,
     async check() {
       await findConsumer(settings).catch((error: unknown) => {
         // `start` asks again, and reports a consumer that cannot be used.
