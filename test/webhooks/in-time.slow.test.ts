@@ -10,12 +10,8 @@ import { gate, until } from "../support/wait.ts";
 import { record, testReceiver } from "./support.ts";
 import { scheduledCall } from "../support/scheduled-call.ts";
 
-const github = {
-  identity: "github",
-  verify: false,
-  storeAfterMs: 100,
-  keepUrl: { path: false, query: ["n"] },
-} as const;
+const keepUrl = { path: false, query: ["n"] };
+const github = { identity: "github", verify: false, storeAfterMs: 100, keepUrl } as const;
 
 const post = async (receiver: HttpReceiver, id: string, repository = 1): Promise<number> => {
   const body = JSON.stringify({
@@ -73,7 +69,7 @@ test("a webhook that waits for the key of another process is stored", async (t) 
   const pool = new pg.Pool({ connectionString: url, options: `-c search_path=${schema}` });
   onTestEnd(t, () => pool.end());
   const { handler, seen, open } = holding("a");
-  const stripe = { identity: "stripe", verify: false, handler } as const;
+  const stripe = { identity: "stripe", verify: false, keepUrl, handler } as const;
   const other = testReceiver({ inboxWith }, stripe, { store: postgres(pool, { schema }) });
   const receiver = testReceiver({ inboxWith }, stripe);
   await using _work = receiver.work();
@@ -93,6 +89,7 @@ test("a webhook in the format of a sender that sends again is stored too", async
     {
       identity: formats.shopify({ keyPath: "/repository/id" }),
       verify: false,
+      keepUrl,
       handler,
     },
   );
