@@ -53,7 +53,7 @@ async function hook(t: test.TestContext, route: Partial<RouteDefinition>, webhoo
     for (const { id } of await place.admin.listQuarantine({ status: "open" }))
       await place.admin.decide("retry", id, by);
     const routes = { a: { format, ...route, webhook: { ...own, ...more } } };
-    const fixed = place.closing(defineConsumer({ ...place.options, routes } as never));
+    const fixed = place.closing(defineConsumer({ ...place.options, routes }));
     await fixed.runDue({ timeLimitMs: 120_000 });
     return fixed.route("a" as never);
   }
@@ -274,7 +274,7 @@ test("a part that the route lists only after a webhook was stored is not taken f
 
 test("a handler that catches the error leaves no part in the history", async (t) => {
   const handler: RouteDefinition["handler"] = (_, { request }) => {
-    for (const read of [pin, ofUrl]) assert.throws(() => read(_ as Message, request!), /not stored/);
+    for (const read of [pin, ofUrl]) assert.throws(() => read(_, request!), /not stored/);
   };
   const { status, pool } = await hook(t, { handler, history: "7d" });
   assert.deepEqual([await status({ id: "1" }), await tablesWith(pool, token)], [204, []]);
