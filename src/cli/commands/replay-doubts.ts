@@ -62,6 +62,7 @@ function routeOf({ parts: { definition, routes, store }, route: name }: EndedRep
   return {
     sources: homeStore(store).routes!.flatMap(({ route, source }) => (route === name ? source : [])),
     hasOthers: others.length > 0,
+    aliases: routes.get(name)!.format?.producerAliases,
     namesSender: (own ?? senderIn(definition.routes[name]!.webhook)) !== undefined,
     // The consumer's effects for its own routes have its name.
     otherProducers: [definition.name, ...others.flatMap(producerOf)].filter((one) => one !== own),

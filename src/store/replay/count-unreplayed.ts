@@ -1,4 +1,5 @@
 // Counts the messages that the original consumer has applied, and that no run of a replay has.
+import type { ProducerAliases } from "../../message/producer-aliases.ts";
 import { textArray } from "../array.ts";
 import { onlyValue, query, type StoreCore } from "../connection.ts";
 import { among } from "../digest-sql.ts";
@@ -29,17 +30,23 @@ export interface ReplayedRoute {
   readonly namesSender: boolean;
   /** The producers that other routes name. */
   readonly otherProducers: readonly string[];
+  /** Those of its format. The original may have an event under both names, and the replay has it under one. */
+  readonly aliases?: ProducerAliases | undefined;
 }
 
 const isMeant = (time: string): string => `
 m.consumer = $1::text and m.handler_version <> '${ignoredVersion}' and ($3::text is null or m.handler_version ${among("$3", "text")})
 and ${time} >= coalesce($4::text::timestamptz, '-infinity') and ${time} < $5::text::timestamptz`;
 
-const unreplayed = (applied: string): string => `
+const identityBy = (aliases: string): string =>
+  `m.tenant, coalesce(${aliases}::text::jsonb ->> m.producer, m.producer), m.message_id`;
+
+/** `aliases`: the parameter that has them as JSON. */
+const unreplayed = (aliases: string, applied: string): string => `
 select count(*)::float8 from (
-  select m.tenant, m.producer, m.message_id from ${applied}
+  select ${identityBy(aliases)} from ${applied}
   except
-  select m.tenant, m.producer, m.message_id from inbox.ledger m where m.consumer = $2::text and m.processed_at is not null) m`;
+  select ${identityBy(aliases)} from inbox.ledger m where m.consumer = $2::text and m.processed_at is not null) m`;
 
 const ofRoutes = "from inbox.declared_route d where d.consumer = $1::text and d.source";
 
@@ -67,16 +74,28 @@ const valuesOf = ({ of, consumer, versions, from, until }: MeantMessages): reado
 export function countUnreplayed(store: StoreCore, meant: MeantMessages): Promise<number> {
   const { sources, hasOthers, namesSender, otherProducers } = meant.route;
   const sql = unreplayed(
+    hasOthers ? "$9" : "$6",
     `inbox.ledger m where ${isMeant("m.processed_at")} and ${hasOthers ? mayBeOfRoute : "true"}`,
   );
   const ofRoute = hasOthers ? [textArray(sources), namesSender, textArray(otherProducers)] : [];
-  return onlyValue(query(store, sql, [...valuesOf(meant), ...ofRoute]));
+  return onlyValue(
+    query(store, sql, [...valuesOf(meant), ...ofRoute, JSON.stringify(meant.route.aliases ?? {})]),
+  );
 }
 
 /** By a scan of the route's history, and of the ledger. */
-const erasedSql = unreplayed(`inbox.inbox_history m
-   where ${isMeant("m.handled_at")} and m.source ${among("$6", "text")} and m.outcome = 'applied' and m.headers is null`);
+const erasedSql = unreplayed(
+  "$7",
+  `inbox.inbox_history m
+   where ${isMeant("m.handled_at")} and m.source ${among("$6", "text")} and m.outcome = 'applied' and m.headers is null`,
+);
 
 /** Counts those whose payload was erased from the route's history. */
 export const countErased = (store: StoreCore, meant: MeantMessages): Promise<number> =>
-  onlyValue(query(store, erasedSql, [...valuesOf(meant), textArray(meant.route.sources)]));
+  onlyValue(
+    query(store, erasedSql, [
+      ...valuesOf(meant),
+      textArray(meant.route.sources),
+      JSON.stringify(meant.route.aliases ?? {}),
+    ]),
+  );
