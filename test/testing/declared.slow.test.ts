@@ -54,7 +54,12 @@ const declared = defineConsumer({
       format: formats.json({ idPath: "/id", producer: "proxy" }),
       handler: () => sql`update account set cents = cents + 1000`,
     },
-    unset: { webhook: { verify: { scheme: "stripe", secret: "" } }, format: "stripe", handler: () => [] },
+    unset: {
+      webhook: { verify: { scheme: "stripe", secret: "" } },
+      format: "stripe",
+      handler: () => [],
+      ignore: () => false,
+    },
     careless: {
       validate: Payment,
       async handler({ data }, { tx }) {
