@@ -91,13 +91,15 @@ test("an erasure by id waits for a quarantined effect with its own id, and then 
 });
 
 const byKey = "--key 17 --tenant north --at-most 1";
+/** The answers for other customers have no key, which is a doubt of its own. */
+const besideAnswers = `${byKey} --allow-doubts`;
 const others = ["11", "12", "13", "14", "15", "16", "18"].map((id) => order(id, bob));
 
 for (const [cause, route] of [
   ["a shared transaction", { lanes: 1, transactions: "shared" }],
   ["a route without ids", { protect: idempotent() }],
 ] as const)
-  for (const words of [byId, byKey]) {
+  for (const words of [byId, besideAnswers]) {
     test(`${cause} hides whose an effect is, so erase ${words} lists it until it is named`, async (t) => {
       const { orders, other, relay, erase, left } = await receipts(t, route);
       await other.process(order("earlier", "kim@example.com"));
@@ -135,10 +137,13 @@ for (const [cause, route] of [
 test("a search keeps a message while an effect that was named is not sent", async (t) => {
   const { orders, relay, erase, left } = await receipts(t, { lanes: 1, transactions: "shared" });
   await orders.processBatch([...others, order("17", email)]);
-  assert.match((await erase(`${byKey} --effect mail/receipt/17`)).stderr, /not sent yet.*mail\/receipt\/17/);
+  assert.match(
+    (await erase(`${besideAnswers} --effect mail/receipt/17`)).stderr,
+    /not sent yet.*mail\/receipt\/17/,
+  );
   await relay();
-  assert.equal((await erase(byKey)).code, 3);
-  assert.deepEqual([(await erase(`${byKey} --effect mail/receipt/17`)).code, await left()], [0, []]);
+  assert.equal((await erase(besideAnswers)).code, 3);
+  assert.deepEqual([(await erase(`${besideAnswers} --effect mail/receipt/17`)).code, await left()], [0, []]);
 });
 
 const shared = { lanes: 1, transactions: "shared" };
@@ -148,7 +153,7 @@ const receiptsIn = (text: string, heading: string): string[] =>
     .match(/mail\/receipt\/\w+/g)
     ?.sort() ?? [];
 
-for (const words of [byId, byKey])
+for (const words of [byId, besideAnswers])
   test(`erase ${words} lists every doubtful effect, and every one that an answer dismisses`, async (t) => {
     const { orders, relay, erase, left } = await receipts(t, { protect: idempotent() });
     const many = Array.from({ length: 40 }, (_, at) => order(`b${at}`, bob));
@@ -161,7 +166,7 @@ for (const words of [byId, byKey])
     const { code, stdout, stderr } = await erase(`${words} --effect none --json`);
     assert.deepEqual([code, receiptsIn(stderr, "Dismissed")], [0, all]);
     assert.match(stdout, /"dismissed(Effects)?":.*"destination":"mail","id":"receipt\/17"/);
-    if (words === byKey) assert.match(stderr, /the id of its message.*: 17\./);
+    if (words === besideAnswers) assert.match(stderr, /the id of its message.*: 17\./);
     assert.deepEqual(await left(), ["inbox.attempt"]);
     assert.deepEqual([(await erase(`${byId} --effect mail/receipt/17`)).code, await left()], [0, []]);
   });
@@ -198,7 +203,7 @@ test("a message without a kept id is not doubted for the effects of other routes
   assert.deepEqual([(await erase(byKey)).code, (await erase(byId)).code], [0, 0]);
 });
 
-const unsearched = /Not searched: responses, errors or effects of messages that no history has/;
+const unsearched = /Not searched: responses, errors, effects or the answers of destinations/;
 const plain = { history: undefined };
 const sends = (more: object = {}): object => ({
   handler: ((message, { outbox }) =>
@@ -244,7 +249,7 @@ test("an erasure by key is complete beside a route without a history, if it can 
 });
 
 test("an erasure by key is complete if only a route with a history has effects", async (t) => {
-  const { orders, other, relay, erase, left } = await receipts(t, sends(), {}, plain);
+  const { orders, other, relay, erase, left } = await receipts(t, sends(), { history: "7d" }, plain);
   await orders.processBatch([order("17", email), order("18", bob)]);
   await other.process({ ...order("19", bob), json: { quiet: true } });
   await relay();
