@@ -254,7 +254,7 @@ test("a type is known through an earlier cancellation, a bundle or byType", asyn
   assert.match(await inbox(0, `${changes[0]} --type reminder`), /Cancelled: 1/);
   await pool.query("delete from inbox.waiting");
   await shop.route("orders").process(order("b", { type: "reminders" }));
-  for (const filter of ["--type reminder", "--type reminders --key k"])
+  for (const filter of ["--type reminder", "--type reminders --state behind"])
     assert.match(await inbox(0, `${changes[0]} ${filter}`), /0 waiting effects match/);
   await inbox(2, `${changes[0]} --type remindres`);
   const routes = "routes: { orders: { handler: byType({ refund() {}, refunds() {} }, { others() {} }) } }";

@@ -212,6 +212,14 @@ for (const words of ["--key customer-4711", "--text customer-4711", "--text lett
     await order({ jane: to("post", "letter/17", {}, { key: "customer-4711" }) });
     assert.equal((await inbox("quarantine discard 1")).code, 0);
     assert.notDeepEqual(await left("mayHaveArrived"), []);
-    assert.equal((await erase(`${words} --at-most 3`)).code, 0);
+    const { code, stderr } = await erase(`${words} --at-most 3`);
     assert.deepEqual(await left("mayHaveArrived"), []);
+    const keepsKey = words.endsWith("customer-4711");
+    assert.deepEqual(
+      [code, /Stays until a relay has run/.test(stderr)],
+      [keepsKey ? 3 : 0, keepsKey],
+      stderr,
+    );
+    await order({});
+    assert.equal((await erase(`${words} --at-most 3`)).code, 0);
   });
