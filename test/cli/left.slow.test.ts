@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { PermanentError, sent, type MessageHandler } from "../../src/index.ts";
 import { order, releases } from "../history/using.ts";
@@ -131,4 +133,16 @@ test("a retry by filter ends with 3 while a matching entry needs a repair", asyn
   assert.match(await inbox(3, `${retry} 1`), /1 other entry cannot be retried like this/);
   await inbox(0, "quarantine discard --all --why x --expected 1");
   await inbox(0, `${retry} 0`);
+});
+
+test("a run ends with 3 for a subdirectory that it has not read, but not for a hidden file", async (t) => {
+  const { inbox, declare, file } = await shop(t);
+  const inbound = join(dirname(file("empty", "")), "inbound");
+  mkdirSync(inbound);
+  for (const name of ["a", ".b"]) writeFileSync(join(inbound, name), lineOf(name));
+  const run = `run ${declare("shop")} --source ${inbound}`;
+  assert.match(await inbox(0, run), /1 applied/);
+  mkdirSync(join(inbound, "december"));
+  assert.match(await inbox(3, run), /Not read: "december"/);
+  await inbox(0, `${run} --allow-doubts`);
 });

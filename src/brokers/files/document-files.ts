@@ -44,6 +44,12 @@ export async function documentPaths(path: string, warn: (text: string) => void):
   }
 }
 
+/** Lists the links and subdirectories of a directory. They are not read, but may hold documents. */
+export const unreadEntries = async (directory: string): Promise<readonly string[]> =>
+  (await readdir(directory, { withFileTypes: true }).catch(() => []))
+    .filter((entry) => !entry.isFile() && !entry.name.startsWith("."))
+    .map(({ name }) => name);
+
 const isDocument = (entry: Dirent): boolean => entry.isFile() && !entry.name.startsWith(".");
 
 // Someone with access to the directory could replace a document with a link to any file, or with an endless pipe.

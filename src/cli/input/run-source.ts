@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { statSync } from "node:fs";
 import { basename } from "node:path";
+import { unreadEntries } from "../../brokers/files/document-files.ts";
 import { documents } from "../../brokers/files/documents.ts";
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import { ndjson } from "../../brokers/files/ndjson.ts";
@@ -10,6 +11,8 @@ import type { Format } from "../../message/formats/format.ts";
 import { beginningOfFile, chooseIdentity } from "./file-identity.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
+import { sayDoubts } from "../output/left.ts";
+import { showList, showValue } from "../../util/show-value.ts";
 import { routeOption, wholeNumber } from "../flags/options.ts";
 
 /** The values of `addSourceOptions`. */
@@ -59,10 +62,11 @@ export interface RunSourcePlan {
  * The source that the options mean: a file of lines, or whole documents. Throws a usage error for options that do not fit
  * together, and for a file that is not text.
  */
-export async function planSource(options: RunSourceOptions, say: Io["say"]): Promise<RunSourcePlan> {
+export async function planSource(options: RunSourceOptions, io: Io): Promise<RunSourcePlan> {
+  const { say } = io;
   const { source: from, tenant, maxLineBytes, maxFileBytes } = options;
   const { routeFormat: format } = options;
-  const whole = await hasDocuments(options, say);
+  const whole = await hasDocuments(options, io);
   if (whole && from === "-")
     throw new UsageError(`Stdin is read line by line, and ${format.name} has whole documents: give a file.`);
   if (whole && maxLineBytes !== undefined)
@@ -104,14 +108,18 @@ export async function planSource(options: RunSourceOptions, say: Io["say"]): Pro
 /** Finds out whether the source has lines or whole documents. */
 async function hasDocuments(
   { source: from, routeFormat, maxFileBytes }: RunSourceOptions,
-  say: Io["say"],
+  io: Io,
 ): Promise<boolean> {
   const isStdin = from === "-";
   if (!isStdin && statSync(from, { throwIfNoEntry: false })?.isDirectory() === true) {
+    const unread = (await unreadEntries(from)).map((name) => showValue(name));
+    sayDoubts(io, [
+      unread.length > 0 && `Not read: ${showList(unread)}. Give each as a --source of its own.`,
+    ]);
     return true;
   }
   const beginning = isStdin ? new Uint8Array() : await beginningOfFile(from, maxFileBytes);
-  const identity = chooseIdentity(basename(from), beginning, { routeFormat }, say);
+  const identity = chooseIdentity(basename(from), beginning, { routeFormat }, io.say);
   if (typeof identity === "string") throw new UsageError(identity);
   return identity.whole;
 }
