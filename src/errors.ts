@@ -12,7 +12,7 @@ const retryable = {
   "swallowed-error":
     "A handler caught the error of a query and went on, but PostgreSQL had already aborted the transaction. Let the error through, or use a savepoint.",
   "unexpected-row-count":
-    "A statement did not change the number of rows given to expecting(…), so the handler was rolled back.",
+    'An update or delete changed no row, or a statement did not change the number of rows given to expecting(…). The handler was rolled back. If no row is fine, add .expecting("any").',
   "commit-refused": "The server answered COMMIT with ROLLBACK. Nothing was committed.",
   "commit-unknown":
     "The connection ended before the server answered COMMIT. When the message is delivered again, the inbox finds out whether it was applied.",

@@ -139,6 +139,7 @@ export async function openReplay(
           ...(handler !== undefined && { handler }),
           // The original's history has these messages already.
           ...(!isOwn && { historyMs: undefined }),
+          isIdempotent: handler === undefined && route.options.protect?.kind === "idempotent",
           deadLetters: undefined,
         },
       },

@@ -1,5 +1,4 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { DbCall } from "./db-call.ts";
 
 /** Takes the answer to a statement: no argument, or its error. */
 export type Answered = (error?: unknown) => void;
@@ -14,8 +13,8 @@ export interface HandlerWatch {
   readonly nextTick?: number;
   /** The transaction, if the ORM opened it. */
   readonly db?: object | undefined;
-  /** Called when the handler uses its `db`, with the call if it makes one. */
-  touches(call?: DbCall): void;
+  /** Called when the handler uses its `db`. */
+  touches(): void;
   /** Called before the ORM sends a statement in the handler's transaction. Throws if it must not. May ask for the answer. */
   sends(text: string): Answered | void;
   /** Called when the handler uses the ORM outside its transaction. */

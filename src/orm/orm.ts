@@ -12,6 +12,7 @@ import { prisma } from "./prisma/prisma.ts";
 import { prisma8 } from "./prisma-8.ts";
 import { sequelize } from "./sequelize.ts";
 import { typeorm } from "./typeorm.ts";
+import { followBuilders } from "./unsent/follow-builders.ts";
 import { noticing, watchedTransaction, watchOrm, type WatchedWork } from "./watch-orm.ts";
 
 const kinds: readonly OrmKind[] = [drizzle, kysely, knex, prisma, prisma8, typeorm, sequelize, mikroOrm];
@@ -72,6 +73,7 @@ export function ormFrom(given: unknown, driver: string): Orm {
   }
   const missing = kind.lacks?.(orm) ?? [];
   watchOrm(orm, kind);
+  followBuilders(orm, kind);
   const on = async (tx: Queries, afterCommit: (callback: () => void) => void): Promise<object> => {
     const db = await firstDb((work) => kind.on!(orm, tx, work));
     kind.followCommit?.(db, afterCommit);

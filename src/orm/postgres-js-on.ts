@@ -3,6 +3,7 @@ import { ignore, InboxError } from "../errors.ts";
 import { unwatched } from "../util/unwatched.ts";
 import { plainOf } from "./joined-mark.ts";
 import { hasMethods, missingIn, NativeQuery, type OrmKind, type Queries } from "./orm-kind.ts";
+import { notePostgresJsQuery } from "./unsent/postgres-js-queries.ts";
 
 /** A query of postgres.js. It calls its `handler` when someone waits for it, and never if it is a fragment of another. */
 export interface Query extends PromiseLike<unknown> {
@@ -45,7 +46,9 @@ export function postgresJsOn(client: PostgresJs, tx: Queries): PostgresJs {
     void runQuery(client, tx, query).then(ignore, (error) => query.reject(error));
   const redirected = (made: object): Query => {
     const query = made as Query;
-    if (isQuery(query)) query.handler = Object.assign(handler, query.handler, { ofInbox: true });
+    if (!isQuery(query)) return query;
+    query.handler = Object.assign(handler, query.handler, { ofInbox: true });
+    notePostgresJsQuery(query, textOf);
     return query;
   };
   const sql = (first: unknown, ...rest: readonly unknown[]): Query => redirected(client(first, ...rest));

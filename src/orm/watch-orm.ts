@@ -1,4 +1,3 @@
-import type { DbCall } from "./db-call.ts";
 import { followCalls } from "./follow-calls.ts";
 import { callingHandler, outsideHandlers, type HandlerWatch } from "./handler-scope.ts";
 import { callNesting, nestingMethods } from "./nesting.ts";
@@ -8,6 +7,7 @@ import { watchKyselyConnection } from "./outside/watch-kysely-connection.ts";
 import { watchPgClient } from "./outside/watch-pg.ts";
 import { nestPrisma } from "./prisma/prisma-nesting.ts";
 import { replaceMethod } from "./replace-method.ts";
+import { followDbCall } from "./unsent/prisma-queries.ts";
 
 /** The ORMs and connections whose methods already tell what they do. */
 const watched = new WeakSet<object>();
@@ -44,21 +44,14 @@ export const noticing = (db: object, tx: HandlerWatch, models = new Map<unknown,
       return new Proxy(value, {
         apply(method, _this, args): unknown {
           const call = (given: unknown[]): unknown => Reflect.apply(method, target, given);
-          if (!nestingMethods.has(name)) return noted(tx, { method: name, args }, call);
+          if (!nestingMethods.has(name)) return followDbCall(name, args, call(args));
           const inner = (given: object): object => noticing(given, tx);
           return name === "$transaction" ? nestPrisma(call, args, inner) : callNesting(call, args, { inner });
         },
       });
     },
-    apply: (target, _this, args) =>
-      noted(tx, { args }, (given) => Reflect.apply(target as () => unknown, undefined, given)),
+    apply: (target, _this, args) => (tx.touches(), Reflect.apply(target as () => unknown, undefined, args)),
   });
-
-/** Tells of a call before it is made, because it may send its statement at once. */
-function noted(tx: HandlerWatch, call: DbCall, make: (args: unknown[]) => unknown): unknown {
-  tx.touches(call);
-  return (call.result = make(call.args));
-}
 
 const isPrismaModel = (value: unknown): value is object =>
   typeof value === "object" && value !== null && hasMethods(value, "findUnique", "upsert");

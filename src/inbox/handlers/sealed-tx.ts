@@ -1,5 +1,4 @@
 import { causes, codeOf, hasCode, ignore, InboxError } from "../../errors.ts";
-import { buildsWrite, type DbCall } from "../../orm/db-call.ts";
 import type { Answered, HandlerWatch } from "../../orm/handler-scope.ts";
 import { currentTask, isUndone, undoneError, type Task } from "../../orm/handler-task.ts";
 import { onlyReads } from "../../orm/only-reads.ts";
@@ -50,8 +49,6 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   #unread: Set<InboxError> | undefined;
   #used = false;
   #touched = false;
-  /** The calls of its `db` that no statement has followed. */
-  #lastCalls: DbCall[] | undefined;
   #atOnce: boolean;
   #abandoned = false;
   #late = 0;
@@ -115,7 +112,6 @@ export class SealedTx implements HandlerTx, HandlerWatch {
 
   /** Throws if the handler must not run this statement. Returns what the statement does with savepoints. */
   #allow(text: string): SavepointUse | undefined {
-    this.#lastCalls = undefined;
     if (this.#sealed ? this.#abandoned : this.#parts.use === "refused") {
       this.#used = true;
       throw new OutOfTurn();
@@ -185,9 +181,8 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return (this.#fault ??= new InboxError("invalid-handler", reason));
   }
 
-  touches(call?: DbCall): void {
+  touches(): void {
     this.#touched = true;
-    if (call !== undefined) (this.#lastCalls ??= []).push(call);
   }
 
   sends(text: string): Answered {
@@ -316,11 +311,6 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   /** Whether the handler called its `db`, as far as that is noticed. */
   get touched(): boolean {
     return this.#touched;
-  }
-
-  /** Whether the handler built a write with its `db`, and sent nothing afterwards. */
-  get hasUnsentWrite(): boolean {
-    return this.#lastCalls?.some(buildsWrite) === true;
   }
 
   /** The error of an update or delete that has changed no row, if the handler has not read its result. */

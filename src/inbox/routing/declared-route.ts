@@ -34,6 +34,8 @@ export interface DeclaredRoute {
   readonly ignore?: ((message: Message) => unknown) | undefined;
   /** How long it keeps its history, in milliseconds. `undefined`: it keeps none. */
   readonly historyMs?: number | undefined;
+  /** Set in a replay, which may go by ids, if its handler is that of a route with `protect: idempotent()`. */
+  readonly isIdempotent?: boolean | undefined;
   readonly notSecret?: readonly string[] | undefined;
   /** Where it reports new entries in quarantine, and for which codes. */
   readonly deadLetters?: RouteLetters | undefined;

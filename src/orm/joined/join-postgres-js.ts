@@ -5,6 +5,7 @@ import type { Task } from "../handler-task.ts";
 import { isJoined } from "../joined-mark.ts";
 import { followNesting } from "../nesting.ts";
 import { isQuery, postgresJsOn, runQuery, textOf, type PostgresJs, type Query } from "../postgres-js-on.ts";
+import { notePostgresJsQuery } from "../unsent/postgres-js-queries.ts";
 import { connectionOf, inNestedTransaction } from "./nested-transaction.ts";
 import { routeCall } from "./route-call.ts";
 import { standingIn } from "./stand-in.ts";
@@ -43,6 +44,7 @@ export function joinPostgresJs(sql: PostgresJs, source: object = sql): PostgresJ
       sent?.catch((error: unknown) => query.reject(error));
     };
     made.handler = Object.assign(route, handler, { ofInbox: true });
+    notePostgresJsQuery(made, textOf);
     return made;
   }
 

@@ -12,13 +12,20 @@ export const changesData = (text: string): boolean =>
     ),
   );
 
-/** Whether a text has a statement that changes data. A fragment such as `do nothing` does not count. */
-export const isWholeWrite = (text: string): boolean =>
-  sqlStatements(text).some(([first, second]) =>
-    first?.key === "do"
-      ? second?.kind === "string" || second?.key === "language"
-      : first !== undefined && (first.key === "with" || change.test(first.key)) && changesData(text),
-  );
+/** Whether a text has a statement that changes data. A fragment such as `do nothing`, or a beginning such as `update account`, does not count. */
+export const isCompleteWrite = (text: string): boolean =>
+  sqlStatements(text).some((tokens) => {
+    const [first, second] = tokens.map(({ key }) => key);
+    if (first === "do") return tokens[1]?.kind === "string" || second === "language";
+    if (first === "update")
+      return tokens.some(
+        ({ key }, at) => key === "set" && !/^(?:where|from|returning)$/.test(tokens[at + 1]?.key ?? "where"),
+      );
+    if (first === "merge") return tokens.some(({ key }) => key === "then");
+    if (first === "insert")
+      return second === "into" && tokens.some(({ key }) => /^(?:values|select|table|\$1)$/.test(key));
+    return (first === "with" || change.test(first!)) && changesData(text);
+  });
 
 /** Whether a statement changes rows and returns none, so that its answer is only a count. */
 export function onlyCounts(text: string): boolean {

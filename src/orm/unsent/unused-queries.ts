@@ -1,0 +1,49 @@
+// Most ORMs send a query only when someone awaits or executes it. So a handler can build a write, and end without having run it.
+import { stackTrace } from "../../util/call-place.ts";
+import { currentTask, isUndone, type HandlerRun, type Task } from "../handler-task.ts";
+
+/** A query that a handler has built. */
+export interface BuiltQuery {
+  /** Asked if the handler ends without having used it. Many builders change in place, so an earlier answer could be wrong. */
+  readonly isUnsentWrite: () => boolean;
+  /** Its handler's queries that nobody has used so far. */
+  readonly unused: Set<BuiltQuery>;
+  readonly task: Task;
+  /** Where it was built. See `traceQueries`. */
+  readonly trace: Error | undefined;
+}
+
+interface Queries {
+  readonly unused: Set<BuiltQuery>;
+  readonly areTraced: boolean;
+}
+
+// The command and a handler's module may load two copies of this package.
+const queriesOf: WeakMap<HandlerRun, Queries> = ((
+  globalThis as Record<symbol, WeakMap<HandlerRun, Queries> | undefined>
+)[Symbol.for("transactional-inbox.built-queries")] ??= new WeakMap());
+
+const untraced = (): Queries => ({ unused: new Set(), areTraced: false });
+
+/** Notes where a handler builds each of its queries. That takes microseconds each time. Call it before the handler. */
+export const traceQueries = (run: HandlerRun): void =>
+  void queriesOf.set(run, { unused: new Set(), areTraced: true });
+
+/** Notes a query of the running handler. Returns `undefined` outside a handler. */
+export function noteQuery(isUnsentWrite: () => boolean): BuiltQuery | undefined {
+  const task = currentTask();
+  if (task?.run.state !== "running") return undefined;
+  const { unused, areTraced } = queriesOf.getOrInsertComputed(task.run, untraced);
+  const query = { isUnsentWrite, unused, task, trace: areTraced ? stackTrace() : undefined };
+  unused.add(query);
+  return query;
+}
+
+/** Notes that a query has been sent or compiled, or has become a part of another query. Returns whether it was unused before. */
+export const noteUse = (query: BuiltQuery | undefined): boolean => query?.unused.delete(query) === true;
+
+/** Finds a write that a handler has left unused. In a nested transaction that has rolled back, an error may have come before its turn. */
+export function unsentWriteOf(run: HandlerRun): BuiltQuery | undefined {
+  const unused = queriesOf.get(run)?.unused;
+  return unused && [...unused].find(({ task, isUnsentWrite }) => !isUndone(task) && isUnsentWrite());
+}
