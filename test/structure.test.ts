@@ -426,6 +426,7 @@ const sharedState: Readonly<Record<string, string>> = {
   "observe/log: unflushed": "written when the process exits",
   "observe/messaging-system: systems": "the broker of each queue, for spans",
   "orm/handler-scope: tasks": "a service function finds its handler without an argument",
+  "orm/unsent/unused-queries: queriesOf": "two copies of the package note the queries of one handler",
   "store/built-work: watching": "sql must find the handler that calls it",
   "store/effects/effect-gate: gates": "any outbox must find the replay that owns its transaction",
   "store/effects/requests: listeners": "a handler's commit must find the relays of its process",

@@ -87,6 +87,16 @@ export const handlers = {
     hasHappened: ({ journal }) => journal.callbacks.length > 0,
     handle: (run, _, { journal }) => bookJoined(run, journal),
   },
+  counts: {
+    since: "0.14.0",
+    ownCases: ["source,shared,postgres-js,burst"],
+    heldBackBy: noResults,
+    handle: (run) => [
+      booking(run),
+      sql`update public.booking set answer = answer where id = ${run.letter.id} and by = ${run.by}`,
+      sql`delete from public.booking where id = ${`no ${run.letter.id}`}`.expecting("any"),
+    ],
+  },
   ignores: {
     since: "0.10.0",
     ownCases: ["stripe,payload-keys,history-apply", "source,effects,shared,broken-release"],
