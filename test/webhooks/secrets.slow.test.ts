@@ -42,7 +42,7 @@ async function hook(t: test.TestContext, route: Partial<RouteDefinition>, webhoo
   const own = { verify: false as const, keepFailed: true, ...webhook };
   const place = await vendorShop(
     t,
-    { format, webhook: own, ...route },
+    { format, webhook: own, ignore: undefined, ...route },
     { destinations: { log: { deliver: fail } } },
   );
   const one = place.replica();
