@@ -134,14 +134,16 @@ export const storedCases: Readonly<Record<string, (shop: Shop) => Promise<void>>
       assert.equal(await shop.outcome(consumer, payment("json", { payload }), { fingerprint }), "duplicate");
     }
   },
-  async "webhooks with the default producer of their format"({ route, booked }) {
+  async "webhooks with the default producer of their format"({ declare, book, booked }) {
     const before = await booked("hooks");
     for (const [format, init] of webhooks) {
-      const hooks = route("hooks", {
+      const route = {
         format,
         webhook: { verify: false, keepFailed: true },
         formerNames: [`http:${format}`],
-      });
+        handler: book("hooks"),
+      } as const;
+      const hooks = declare("hooks", { routes: { [format]: route } }).route(format);
       assert.equal((await post(hooks, "/hooks", init)).status, 204, format);
     }
     assert.deepEqual(await booked("hooks"), before);

@@ -33,13 +33,15 @@ export const storedFill: Fill = {
     for (const [consumer, fingerprint] of Object.entries(fingerprints))
       await route(consumer, {}, { fingerprint }).processBatch(applied);
   },
-  async "webhooks with the default producer of their format"({ route }) {
+  async "webhooks with the default producer of their format"({ declare, book }) {
     for (const [format, init] of webhooks) {
-      const hooks = route("hooks", {
+      const route = {
         format,
         webhook: { verify: false, keepFailed: true },
         formerNames: [`http:${format}`],
-      });
+        handler: book("hooks"),
+      } as const;
+      const hooks = declare("hooks", { routes: { [format]: route } }).route(format);
       assert.equal((await post(hooks, "/hooks", init)).status, 204);
     }
   },
