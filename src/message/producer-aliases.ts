@@ -25,7 +25,7 @@ export const someAliases: Rule = (aliases, field) => {
       `${field} must have a producer's old name by its new name, such as { checkout: "payments" }`,
       aliases,
     );
-  const twice = Object.values(aliases as ProducerAliases).find((name) => Object.hasOwn(aliases!, name));
+  const twice = Object.values(aliases as ProducerAliases).find((name) => Object.hasOwn(aliases, name));
   if (twice !== undefined)
     throw invalidOption(
       `${field} has ${showValue(twice)} as a new and as an old name. Give each new name the oldest name.`,
