@@ -40,11 +40,16 @@ export async function eraseAll(world: World): Promise<void> {
       "each entry happens",
       "the oracle cannot read the history, so it would miss what an erasure leaves",
     );
-  await world.operator.must(
+  const words = () => [
     ...wordsFor(markerOf()),
     "--module",
     moduleFor(world, "consumerFor", world.release.name),
-  );
+  ];
+  const { code, output } = await world.operator.run(...words());
+  // Jane's marker is a longer word, so the search skips what her own erasure has left.
+  if (code === 3 && output.includes("Skipped, because"))
+    await world.operator.must(...words(), "--allow-doubts");
+  else if (code !== 0) world.oracle.fail("a command works", `inbox erase exits with ${code}: ${output}`);
   world.oracle.erased.add(markerOf());
 }
 
