@@ -1,5 +1,6 @@
 // Shows each handler the statements that it sends through any pool or client of pg. Other code pays for one or two lookups.
 import { AsyncResource } from "node:async_hooks";
+import type { OutsideWatch } from "../handler-task.ts";
 import { textOf } from "../orm-kind.ts";
 import { HeldStatements } from "./held-statements.ts";
 import { outsideWatch, replaceInClass, unseen, type Method } from "./outside-watch.ts";
@@ -16,7 +17,7 @@ export function watchPg(pool: { readonly Client?: unknown }): void {
     "_pulseQueue",
     (pulse) =>
       function (...args) {
-        return unseen(() => pulse.apply(this, args));
+        return outsideWatch() === undefined ? pulse.apply(this, args) : callUnseen(pulse, this, args);
       },
   );
   if (typeof pool.Client === "function") watchPgClient(pool.Client.prototype as object);
@@ -26,6 +27,10 @@ export function watchPg(pool: { readonly Client?: unknown }): void {
 export const watchPgClient = (client: object): void =>
   replaceInClass(client, "query", (query) => watchingQuery(query, "client"));
 
+/** A closure in a wrapper would cost each call of a page an allocation. */
+const callUnseen = (method: Method, self: object, args: unknown[]): unknown =>
+  unseen(() => method.apply(self as never, args));
+
 const watchingConnect = (connect: Method): Method =>
   function (...args) {
     const watch = outsideWatch();
@@ -33,7 +38,7 @@ const watchingConnect = (connect: Method): Method =>
     watch.borrows(this);
     bindCallback(args);
     // A new socket keeps its context, and calls the callbacks of all later users in it.
-    return unseen(() => connect.apply(this, args));
+    return callUnseen(connect, this, args);
   };
 
 const held = new HeldStatements();
@@ -45,28 +50,45 @@ const watchingQuery = (query: Method, of: "pool" | "client"): Method =>
     const watch = isSubmitted ? undefined : outsideWatch();
     const isBehind = of === "client" && held.has(this);
     if (watch === undefined && !isBehind) return query.apply(this, args);
-
-    const call = (...given: unknown[]): unknown => unseen(() => query.apply(this, given));
-    const send = (): unknown => call(...args);
-    const callback = watch === undefined ? callbackIn(args) : bindCallback(args);
-    if (of === "pool") watch?.borrows(this);
-    const text = textOf(args[0]);
-    if (of === "client" && callback !== undefined) watch?.callsBack(text, this);
-    const verdict = watch?.suspects(text, this)
-      ? watch.judge({
-          text,
-          sender: this,
-          answer: callback === undefined ? "promise" : "callback",
-          // Until the verdict, the question keeps the client busy. So the inbox does not take it for idle if it is released meanwhile.
-          alwaysAsks: of === "client",
-          ask: async (sql) => ((await call(sql)) as { rows: readonly object[] }).rows[0],
-        })
-      : undefined;
-    if (verdict === undefined && !isBehind) return send();
-    const sent = of === "client" ? held.send(this, verdict, send) : verdict!.then(send);
-    if (isSubmitted) return args[0];
-    return callback === undefined ? sent : void sent.catch(callback);
+    return sendWatched({ query, sender: this, of, args, isSubmitted, isBehind }, watch);
   };
+
+interface QueryCall {
+  readonly query: Method;
+  readonly sender: object;
+  readonly of: "pool" | "client";
+  readonly args: unknown[];
+  readonly isSubmitted: boolean;
+  /** Whether an earlier statement of this client waits for its verdict. */
+  readonly isBehind: boolean;
+}
+
+/** Sends a statement when it has its verdict and its turn. Returns what pg would. */
+function sendWatched(
+  { query, sender, of, args, isSubmitted, isBehind }: QueryCall,
+  watch: OutsideWatch | undefined,
+): unknown {
+  const call = (...given: unknown[]): unknown => callUnseen(query, sender, given);
+  const send = (): unknown => call(...args);
+  const callback = watch === undefined ? callbackIn(args) : bindCallback(args);
+  if (of === "pool") watch?.borrows(sender);
+  const text = textOf(args[0]);
+  if (of === "client" && callback !== undefined) watch?.callsBack(text, sender);
+  const verdict = watch?.suspects(text, sender)
+    ? watch.judge({
+        text,
+        sender,
+        answer: callback === undefined ? "promise" : "callback",
+        // Until the verdict, the question keeps the client busy. So the inbox does not take it for idle if it is released meanwhile.
+        alwaysAsks: of === "client",
+        ask: async (sql) => ((await call(sql)) as { rows: readonly object[] }).rows[0],
+      })
+    : undefined;
+  if (verdict === undefined && !isBehind) return send();
+  const sent = of === "client" ? held.send(sender, verdict, send) : verdict!.then(send);
+  if (isSubmitted) return args[0];
+  return callback === undefined ? sent : void sent.catch(callback);
+}
 
 function callbackIn(args: readonly unknown[]): Callback | undefined {
   const callback: unknown =

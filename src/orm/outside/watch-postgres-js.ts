@@ -2,6 +2,7 @@
 import { ignore } from "../../errors.ts";
 import { stackTrace } from "../../util/call-place.ts";
 import { unwatched } from "../../util/unwatched.ts";
+import type { OutsideWatch } from "../handler-task.ts";
 import { textOf, type Query } from "../postgres-js-on.ts";
 import { HeldStatements } from "./held-statements.ts";
 import { outsideWatch, replaceInClass, unseen, type Method } from "./outside-watch.ts";
@@ -75,7 +76,15 @@ const listening =
 /** Takes a query over if it needs a verdict, or must wait behind a query that does. Returns whether it has. */
 function hold(query: LazyQuery, handle: Method, answer: "promise" | "none"): boolean {
   const watch = query.executed || query.handler.ofInbox === true ? undefined : outsideWatch();
-  if (watch === undefined) return false;
+  return watch !== undefined && holdFor(watch, query, { handle, answer });
+}
+
+/** It is apart from `hold`, because its closures would cost each query of a page an allocation. */
+function holdFor(
+  watch: OutsideWatch,
+  query: LazyQuery,
+  { handle, answer }: { readonly handle: Method; readonly answer: "promise" | "none" },
+): boolean {
   const { handler } = query;
   const client = clients.get(handler);
   if (client !== undefined) watch.borrows(client);
