@@ -2,9 +2,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { EventEmitter } from "node:events";
 import { invalidOption } from "../errors.ts";
 import { onlyCounts } from "../util/sql-text/statement-kind.ts";
-import { callBefore, hasMethods, textOf, type DbWork, type OrmKind } from "./orm-kind.ts";
-import { outsideWatch, sendIfAllowed } from "./outside/outside-watch.ts";
-import { replaceMethod } from "./replace-method.ts";
+import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
 
 interface Transaction {
   readonly invalidated: boolean;
@@ -39,14 +37,6 @@ const opened = new WeakMap<Transaction, Begun & { readonly client: object }>();
 const unknownVersion = "The inbox does not know this version of Prisma. Use 8.0 or 8.1.";
 const hasQueries = (given: object): boolean => hasMethods(given, "query", "execute", "toSql", "transaction");
 
-/** Prisma may read these rows through a cursor, which the watch of pg leaves alone. */
-function judgedQuery(call: (args: unknown[]) => unknown, args: unknown[]): unknown {
-  if (outsideWatch() === undefined) return call(args);
-  return (async function* () {
-    yield* (await sendIfAllowed(textOf(args[0]), () => call(args))) as AsyncIterable<unknown>;
-  })();
-}
-
 /** Runs statements in a transaction of the application. All values in the rows are text, because Prisma does not tell their types. */
 const throughPlans = (tx: Transaction): object => ({
   async query(sql: string, params: readonly unknown[] = []) {
@@ -69,7 +59,6 @@ export const prisma8: OrmKind<Client, Transaction> = {
     const runtime = prisma.runtime();
     const { driver = {} } = runtime;
     if (!hasMethods(driver, "query", "execute")) throw invalidOption(unknownVersion);
-    replaceMethod(driver, "query", judgedQuery);
     for (const name of ["query", "queryAll", "execute"]) callBefore(driver, name, borrows);
     const connect = runtime.connection.bind(runtime);
     runtime.connection = async (options) => {

@@ -49,6 +49,7 @@ export class OutsideWrites implements OutsideWatch {
   readonly #transactions = new Map<object | undefined, Waiters>();
   #usedAt = 0;
   #usesOrm = false;
+  #hasBegun = false;
   #hasRefusedBranch = false;
 
   constructor(run: HandlerRun, surroundings: Surroundings, items: Batch) {
@@ -106,7 +107,10 @@ export class OutsideWrites implements OutsideWatch {
     if (this.#watched.database.isKnownOther(sender)) return false;
     // A timer may outlive its handler for ever. After its first write, there is nothing more to learn.
     if (this.#written !== undefined && this.#run.state !== "running" && !this.#hasRefusedBranch) return false;
-    return changesData(text) || (this.#usesOrm && mayWrite(text));
+    if (changesData(text)) return true;
+    this.#hasBegun ||= /^(?:begin|start transaction)\b/i.test(text);
+    // A transaction that locks a row is about to change it, and may wait for the handler's own lock.
+    return this.#usesOrm && (mayWrite(text) || (this.#hasBegun && /\bfor (?:no key )?update\b/i.test(text)));
   }
 
   async judge(statement: OutsideStatement): Promise<void> {
@@ -205,7 +209,7 @@ function isCalledByUser(trace: unknown): boolean {
 function describeWrite(text: string, traces: readonly unknown[]): string {
   const places = [...new Set(traces.flatMap(placesIn))].slice(0, 4).join(", called at ");
   const [head = "a statement"] =
-    /\b(?:insert\s+into|update|delete\s+from|merge\s+into|truncate|call)\s+[\w."]{1,130}/i.exec(
+    /\b(?:insert\s+into|(?<!for |key )update|delete\s+from|merge\s+into|truncate|call)\s+[\w."]{1,130}/i.exec(
       text.split("'")[0]!,
     ) ?? [];
   return `${head.replaceAll(/\s+/g, " ")} at ${places || "an unknown place"}`;

@@ -7,6 +7,10 @@ import { outsideWatch, replaceInClass, unseen, type Method } from "./outside-wat
 
 type Callback = (error: unknown) => void;
 
+interface Submitted {
+  handleError(error: unknown): void;
+}
+
 /** Watches the classes of this pool and of its clients. */
 export function watchPg(pool: { readonly Client?: unknown }): void {
   replaceInClass(pool, "query", (query) => watchingQuery(query, "pool"));
@@ -45,9 +49,10 @@ const held = new HeldStatements();
 
 const watchingQuery = (query: Method, of: "pool" | "client"): Method =>
   function (...args) {
-    // The inbox's own statements, cursors and streams are objects with `submit`. Their callers expect no promise.
-    const isSubmitted = typeof (args[0] as { submit?: unknown } | undefined)?.submit === "function";
-    const watch = isSubmitted ? undefined : outsideWatch();
+    // The inbox's own statements and cursors are objects with `submit`, and only a cursor has `read`. Their callers expect no promise.
+    const given = args[0] as { submit?: unknown; read?: unknown } | undefined;
+    const isSubmitted = typeof given?.submit === "function";
+    const watch = isSubmitted && given.read === undefined ? undefined : outsideWatch();
     const isBehind = of === "client" && held.has(this);
     if (watch === undefined && !isBehind) return query.apply(this, args);
     return sendWatched({ query, sender: this, of, args, isSubmitted, isBehind }, watch);
@@ -70,7 +75,8 @@ function sendWatched(
 ): unknown {
   const call = (...given: unknown[]): unknown => callUnseen(query, sender, given);
   const send = (): unknown => call(...args);
-  const callback = watch === undefined ? callbackIn(args) : bindCallback(args);
+  const own = watch === undefined ? callbackIn(args) : bindCallback(args);
+  const callback = isSubmitted ? (error: unknown) => (args[0] as Submitted).handleError(error) : own;
   if (of === "pool") watch?.borrows(sender);
   const text = textOf(args[0]);
   if (of === "client" && callback !== undefined) watch?.callsBack(text, sender);
@@ -86,8 +92,9 @@ function sendWatched(
     : undefined;
   if (verdict === undefined && !isBehind) return send();
   const sent = of === "client" ? held.send(sender, verdict, send) : verdict!.then(send);
-  if (isSubmitted) return args[0];
-  return callback === undefined ? sent : void sent.catch(callback);
+  if (callback === undefined) return sent;
+  sent.catch(callback);
+  return isSubmitted ? args[0] : undefined;
 }
 
 function callbackIn(args: readonly unknown[]): Callback | undefined {
