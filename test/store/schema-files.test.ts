@@ -72,5 +72,5 @@ test("the printed script has the tables first, and each function once", async ()
   assert.ok(
     script.lastIndexOf("create table if not exists") < script.search(/create (or replace )?function/),
   );
-  assert.ok(script.split("\n").length <= 5_300, `It has ${script.split("\n").length} lines.`);
+  assert.ok(script.split("\n").length <= 5_200, `It has ${script.split("\n").length} lines.`);
 });

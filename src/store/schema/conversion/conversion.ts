@@ -1,6 +1,6 @@
 import { copyDecisions, copyRepairs } from "./copy-decisions.ts";
 import { copyEffects } from "./copy-effects.ts";
-import { copyIds, copyPositions, copyRetention, dropIdIndexes, indexIds } from "./copy-ids.ts";
+import { copyPositions, copyRetention, createCopyIds, dropIdIndexes, indexIds } from "./copy-ids.ts";
 import { buildQueues, copyMessages } from "./copy-messages.ts";
 import { dropOld, helpers, keepSeen, lockOld, setAside } from "./set-aside.ts";
 
@@ -31,9 +31,12 @@ export function conversion(): Conversion {
   return {
     beforeTables: [stage("Locking the old tables", lockOld, setAside())],
     afterTables: [
-      stage("Preparing the new tables", helpers, keepSeen, dropIdIndexes),
+      stage("Preparing the new tables", helpers, keepSeen, dropIdIndexes, createCopyIds),
       ...Array.from({ length: idParts }, (_, part) =>
-        stage(`Copying ids, part ${part + 1} of ${idParts}`, copyIds(part, idParts)),
+        stage(
+          `Copying ids, part ${part + 1} of ${idParts}`,
+          `select inbox.v13_copy_ids(${part}, ${idParts});`,
+        ),
       ),
       stage("Indexing ids", indexIds),
       stage("Copying windows and positions", copyRetention, copyPositions),

@@ -8,19 +8,23 @@ export const indexIds = forEach(
   (table) => `alter table inbox.${table} add constraint ${table}_pkey primary key (digest);`,
 );
 
-/** Copies one of several ranges of pages, counted from 0. The last range has no end. */
-export function copyIds(part: number, parts: number): string {
-  const start = (table: string, n: number): string =>
-    `(select format('(%s,0)', pg_relation_size('inbox.v13_${table}') / current_setting('block_size')::int * ${n} / ${parts})::tid)`;
-  return forEach(
-    (table) => `
-insert into inbox.${table} (digest, processed_at, consumer, tenant, producer, message_id, fingerprint_mode, handler_version, fingerprint)
-select digest, processed_at, consumer, tenant, producer, message_id, inbox.v13_mode(fingerprint_mode), handler_version,
-       substr(fingerprint, 1, 16)
-  from inbox.v13_${table}
- where ctid >= ${start(table, part)}${part + 1 < parts ? `\n   and ctid < ${start(table, part + 1)}` : ""};`,
-  );
-}
+const pageAt = (table: string, part: string): string =>
+  `(select format('(%s,0)', pg_relation_size('inbox.v13_${table}') / current_setting('block_size')::int * ${part} / parts)::tid)`;
+
+/** Creates the function that copies one of several ranges of pages, counted from 0. The last range has no end. */
+export const createCopyIds = `
+create function inbox.v13_copy_ids(part int, parts int) returns void language plpgsql as $function$
+begin${forEach(
+  (table) => `
+  insert into inbox.${table} (digest, processed_at, consumer, tenant, producer, message_id, fingerprint_mode, handler_version, fingerprint)
+  select digest, processed_at, consumer, tenant, producer, message_id, inbox.v13_mode(fingerprint_mode), handler_version,
+         substr(fingerprint, 1, 16)
+    from inbox.v13_${table}
+   where ctid >= ${pageAt(table, "part")}
+     and ctid < case when part + 1 < parts then ${pageAt(table, "(part + 1)")} else '(4294967295,0)' end;`,
+)}
+end
+$function$;`;
 
 /** Windows and horizons. It needs the ids in their new tables. */
 export const copyRetention = `

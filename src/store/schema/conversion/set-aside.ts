@@ -120,7 +120,7 @@ begin
   drop view inbox.v13_ledger;
   drop table ${list([...tables, "shift", "effect_digest"], "v13_")};
   drop sequence ${list(sequences, "v13_")};
-  drop function inbox.v13_digest, inbox.v13_slot, inbox.v13_mode, inbox.v13_subject;
+  drop function inbox.v13_digest, inbox.v13_slot, inbox.v13_mode, inbox.v13_subject, inbox.v13_copy_ids;
 exception when dependent_objects_still_exist then
   get stacked diagnostics dependents = pg_exception_detail;
   raise object_not_in_prerequisite_state using message = format(
