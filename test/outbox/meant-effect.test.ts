@@ -31,8 +31,9 @@ for (const [way, parts] of Object.entries(withTenants))
     );
     const refusal = { code: "invalid-effect", message: /the route orders has tenants.*tenant: ""/ };
     await inTransaction(pool, async (tx) => {
-      for (const call of ["send", "cancel", "replace"] as const)
-        await assert.rejects(outbox[call](tx, payout), refusal);
+      await assert.rejects(outbox.send(tx, payout), refusal);
+      await assert.rejects(outbox.cancel(tx, payout), refusal);
+      await assert.rejects(outbox.replace(tx, payout), refusal);
       await assert.rejects(outbox.sendAll(tx, [{ ...payout, tenant: "acme" }, payout]), refusal);
       for (const tenant of ["acme", ""]) assert.ok((await outbox.send(tx, { ...payout, tenant })).fresh);
     });

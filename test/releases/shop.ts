@@ -75,7 +75,8 @@ export function openShop({ pool, schema }: TestDatabase, keys: PayloadKeys = pay
        union select (producers::text[])[1] from effect_bundle where substr(queue, 2) = any ($1)`,
       [Object.keys(destinations)],
     );
-    const relays = (options?.outbox ? [options.outbox] : rows).map(({ producer }) =>
+    const only = options?.outbox?.producer;
+    const relays = (only === undefined ? rows : [{ producer: only }]).map(({ producer }) =>
       declare("shop", { ...options, outbox: { producer }, destinations }),
     );
     assert.notEqual(relays.length, 0, "No effect waits.");

@@ -52,7 +52,7 @@ async function hook(t: test.TestContext, route: Partial<RouteDefinition>, webhoo
   async function retryWith(more: object) {
     for (const { id } of await place.admin.listQuarantine({ status: "open" }))
       await place.admin.decide("retry", id, by);
-    const routes = { a: { format, ...route, webhook: { ...own, ...more } } };
+    const routes = { a: { format, ...route, handler: route.handler!, webhook: { ...own, ...more } } };
     const fixed = place.closing(defineConsumer({ ...place.options, routes }));
     await fixed.runDue({ timeLimitMs: 120_000 });
     return fixed.route("a" as never);
