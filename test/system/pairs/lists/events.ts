@@ -19,6 +19,10 @@ import { renewal } from "../world/renewal.ts";
 import { cancelWrongMails } from "../world/wrong-mails.ts";
 import { noResults, noRuns, outages, pauseMs, type Event } from "./entry.ts";
 
+/** The cleanup deletes the letters of 70 days ago, so a command must not ask the history for them. */
+const sinceCleanup = (world: World): readonly string[] =>
+  world.has("cleanup") ? ["--since", new Date(Date.now() - 60 * 86_400_000).toISOString()] : [];
+
 /** Long enough for a schema to count as silent. */
 export const lockMs = 12_000;
 
@@ -115,15 +119,11 @@ export const events = {
     begin: (world) => world.fleet.deploy({ takesRefunds: true }),
     command(world): Promise<unknown> {
       const route = world.has("own-routes") ? ["--route", world.release.route] : [];
-      // The cleanup deletes the letters of 70 days ago.
-      const since = world.has("cleanup")
-        ? ["--since", new Date(Date.now() - 60 * 86_400_000).toISOString()]
-        : [];
       return world.operator.untilDone(
         "history",
         "apply",
         ...route,
-        ...since,
+        ...sinceCleanup(world),
         "--at-most",
         "9",
         "--why",
@@ -141,7 +141,7 @@ export const events = {
     prepare: (world) => world.fleet.drain(),
     command(world): Promise<unknown> {
       const inSchema = world.has("many-schemas") ? ["--schema", world.schemas.at(-1)!] : [];
-      const filter = ["--destination", destination, ...inSchema];
+      const filter = ["--destination", destination, ...inSchema, ...sinceCleanup(world)];
       return world.operator.untilDone("history", "resend", ...filter, "--at-most", "999", "--why", "lost");
     },
     finally: checkResent,

@@ -46,7 +46,7 @@ export async function eraseAll(world: World): Promise<void> {
     moduleFor(world, "consumerFor", world.release.name),
   ];
   const { code, output } = await world.operator.run(...words());
-  // Jane's marker is a longer word, so the search skips what her own erasure has left.
+  // Other markers begin with this one, so the search may skip letters. The oracle still reads every table.
   if (code === 3 && output.includes("Skipped, because"))
     await world.operator.must(...words(), "--allow-doubts");
   else if (code !== 0) world.oracle.fail("a command works", `inbox erase exits with ${code}: ${output}`);
