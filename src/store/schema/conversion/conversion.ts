@@ -31,7 +31,7 @@ export function conversion(): Conversion {
   return {
     beforeTables: [stage("Locking the old tables", lockOld, setAside())],
     afterTables: [
-      stage("Preparing the new tables", helpers, keepSeen, dropIdIndexes, createCopyIds),
+      stage("Preparing the new tables", helpers, keepSeen, dropIdIndexes, createCopyIds()),
       ...Array.from({ length: idParts }, (_, part) =>
         stage(
           `Copying ids, part ${part + 1} of ${idParts}`,

@@ -12,7 +12,7 @@ const pageAt = (table: string, part: string): string =>
   `(select format('(%s,0)', pg_relation_size('inbox.v13_${table}') / current_setting('block_size')::int * ${part} / parts)::tid)`;
 
 /** Creates the function that copies one of several ranges of pages, counted from 0. The last range has no end. */
-export const createCopyIds = `
+export const createCopyIds = (): string => `
 create function inbox.v13_copy_ids(part int, parts int) returns void language plpgsql as $function$
 begin${forEach(
   (table) => `
