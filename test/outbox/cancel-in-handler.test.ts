@@ -200,7 +200,10 @@ test("a version that lags does not put an older replacement back", async (t) => 
 
 test("a replay that sends no effects takes none back", async (t) => {
   const { inbox, lines, pool, schema, store } = await testReplay(t);
-  await inbox.process(message("invoice"), (_, { outbox }) => void outbox.send(mail("a")));
+  await inbox.process(
+    message("invoice", { producer: "shop" }),
+    (_, { outbox }) => void outbox.send(mail("a")),
+  );
   await using accounting = defineConsumer({
     name: "accounting",
     pool,

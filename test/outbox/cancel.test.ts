@@ -60,8 +60,14 @@ test("a cancelled effect is gone, and requesting it again does not bring it back
 test("an unknown effect and a sent one are told apart, and nothing changes", async (t) => {
   const place = await desk(t, effect("a"), effect("b", { tenant: "other" }));
   const { cancel, replace, outcome, commit, outbox, deliver, arrived } = place;
+  await assert.rejects(cancel("b"), /it has a tenant, and the call names none/);
+  const withoutTenant = { destination: "there", id: "b", tenant: "" };
   assert.deepEqual(
-    [await cancel("b"), await cancel("later"), await replace("later", {})],
+    [
+      await commit((tx) => outbox.cancel(tx, withoutTenant)),
+      await cancel("later"),
+      await replace("later", {}),
+    ],
     Array(3).fill("unknown"),
   );
   await commit((tx) => outbox.send(tx, effect("later")));

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { testInbox, usualOptions, type TestInbox } from "../../inbox/support.ts";
-import { defineConsumer, type ConsumerChanges } from "../../../src/index.ts";
+import { defineConsumer, type ConsumerChanges, type RouteIdentity } from "../../../src/index.ts";
 import {
   planReplay,
   projection,
@@ -28,6 +28,7 @@ import { keepLog } from "../../support/log.ts";
 interface Declaring {
   /** The route's format. Default: that of payments. */
   readonly format?: Format | undefined;
+  readonly acceptChangeFrom?: RouteIdentity | undefined;
   readonly changes?: ConsumerChanges | undefined;
 }
 
@@ -79,7 +80,11 @@ export async function testReplay(t: Scope): Promise<TestReplay> {
   const directory = mkdtempSync(join(tmpdir(), "inbox-replay-"));
   onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
   const path = (name: string): string => join(directory, name);
-  function routeOf(name: string, handler: ReplayHandler, { format = paymentFormat, changes }: Declaring) {
+  function routeOf(
+    name: string,
+    handler: ReplayHandler,
+    { format = paymentFormat, acceptChangeFrom, changes }: Declaring,
+  ) {
     const { retry, maxTransactionMs } = usualOptions;
     const consumer = defineConsumer({
       name,
@@ -89,7 +94,7 @@ export async function testReplay(t: Scope): Promise<TestReplay> {
       maxTransactionMs,
       logger: keepLog().logger,
       destinations: { mail: unsent, audit: unsent },
-      routes: { events: { format, handler: handler as () => undefined } },
+      routes: { events: { format, acceptChangeFrom, handler: handler as () => undefined } },
     }).with(changes ?? {});
     onTestEnd(t, () => consumer.close());
     return { consumer, route: "events" as const };
@@ -101,10 +106,10 @@ export async function testReplay(t: Scope): Promise<TestReplay> {
       writeFileSync(path(name), messages.map((one) => `${lineOf(one)}\n`).join(""));
       return fileOf(path(name));
     },
-    replay({ format, changes, handler, ...options }) {
+    replay({ format, acceptChangeFrom, changes, handler, ...options }) {
       const own = handler ?? record(String(options.policy?.kind));
       const { name, isOriginal } = declaredFor(options.policy);
-      const route = routeOf(name, own, { format, changes });
+      const route = routeOf(name, own, { format, acceptChangeFrom, changes });
       return replay({ ...route, handler: isOriginal ? own : undefined, ...why, ...options });
     },
     plan({ format, changes, ...options }) {

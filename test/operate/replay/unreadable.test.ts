@@ -13,6 +13,8 @@ const json = formats.json({ idPath: "/id", producer: "shop", keyPath: "/account"
 const broken = formats.custom(() => {
   throw new Error("No such schema.");
 });
+/** A route whose format was `broken` has this line. */
+const acceptChangeFrom = { producer: "(a function)", id: "(a function)" };
 const line = (id: string, amount: number): string => lineOf({ id, account: "a", amount });
 const rebuild = { kind: "rebuild", of: "balances@1", consumer: "view" } as const;
 const version = (number: number) => ({ kind: "projection", name: "balances", version: number }) as const;
@@ -51,7 +53,9 @@ async function shop(t: TestContext) {
     async run(policy: ReplayPolicy, format: Format, lines: readonly string[]) {
       writeFileSync(made.path("log.ndjson"), `${lines.join("\n")}\n`);
       const source = fileOf(made.path("log.ndjson"));
-      return (await made.replay({ policy, source, format, handler, fromStart: true }).finished).counts;
+      return (
+        await made.replay({ policy, source, format, acceptChangeFrom, handler, fromStart: true }).finished
+      ).counts;
     },
   };
 }
