@@ -1,4 +1,4 @@
-import { errorCatalogue } from "../src/errors.ts";
+import { errorCatalogue } from "../src/util/error-catalogue.ts";
 import { withLinks } from "./public-api.ts";
 
 /** The text of `docs/reference/errors.md`. */
@@ -13,7 +13,7 @@ export function errorsDocument(): string {
     "# Errors",
     "",
     "Every error of this library is an `InboxError` with a stable `code`. *Retryable* means that the same call may succeed later",
-    "without any change. `npm run docs` writes this page from `src/errors.ts`.",
+    "without any change. `npm run docs` writes this page from `src/util/error-catalogue.ts`.",
     "",
     "| code | retryable | meaning |",
     "| --- | --- | --- |",

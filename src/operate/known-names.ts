@@ -1,4 +1,5 @@
-import { errorCatalogue, hasCode, invalidOption } from "../errors.ts";
+import { hasCode, invalidOption } from "../errors.ts";
+import { errorCatalogue } from "../util/error-catalogue.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { listedNames } from "../store/explain/listed-names.ts";
 import { isStoredName, type NameKind } from "../store/explain/stored-name.ts";
