@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import type pg from "pg";
+import { ignore } from "../../src/errors.ts";
 import { defineConsumer } from "../../src/index.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -39,13 +40,15 @@ for (const when of ["before", "after"])
   test(`a tracer that wraps pg ${when} the inbox sees each statement, and writes are still refused`, async (t) => {
     const { options, closing, url, bookings } = await shop(t);
     const driver = freshPg();
-    const app = new driver.Pool({ connectionString: url });
+    // `end` resolves before the sockets have closed, so the drop of the database may still reach one.
+    const connect = (): pg.Pool => new driver.Pool({ connectionString: url }).on("error", ignore);
+    const app = connect();
     onTestEnd(t, () => app.end());
     const early = when === "before" ? trace(driver) : undefined;
     const route = closing(
       defineConsumer({
         ...options,
-        pool: () => new driver.Pool({ connectionString: url }),
+        pool: connect,
         routes: {
           a: {
             async handler({ id }, { tx }) {

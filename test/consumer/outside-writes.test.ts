@@ -4,6 +4,7 @@ import { test, type TestContext } from "node:test";
 import pg from "pg";
 import postgresJs from "postgres";
 import postgresJs4 from "postgres-4";
+import { ignore } from "../../src/errors.ts";
 import { defineConsumer, detached, sql, type MessageHandler } from "../../src/index.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -23,7 +24,7 @@ interface Client {
 }
 
 function onPg(url: string): Client {
-  const pool = new pg.Pool({ connectionString: url, max: 2, pipeline: true });
+  const pool = new pg.Pool({ connectionString: url, max: 2, pipeline: true }).on("error", ignore);
   return {
     pool,
     query: (text) => pool.query(text),
@@ -184,7 +185,7 @@ for (const [name, connect] of Object.entries(drivers)) {
 
 test("a page that gets the connection that a handler has just released is not that handler's work", async (t) => {
   const { url, process, take } = await application(t, onPg);
-  const pool = new pg.Pool({ connectionString: url, max: 1 });
+  const pool = new pg.Pool({ connectionString: url, max: 1 }).on("error", ignore);
   onTestEnd(t, () => pool.end());
   const [taken, written] = [gate(), gate()];
   const processed = process("m", async () => {
