@@ -9,7 +9,7 @@ export interface OutsideStatement {
   /** Its pool or client. Missing for the consumer's own ORM. */
   readonly sender?: object;
   /** How its caller gets the answer. */
-  readonly answer: "promise" | "callback" | "none";
+  readonly answer: "promise" | "callback" | "cursor" | "none";
   /** An error whose stack has the line that built it, if that is not the current call. */
   readonly trace?: unknown;
   /** Sends a read where the statement would go, and resolves with its first row. */
@@ -22,8 +22,11 @@ export interface OutsideStatement {
 export interface OutsideWatch {
   /** The handler asks a pool for a connection. Default: the pool of its ORM. */
   borrows(pool?: object): void;
-  /** The handler sends a statement with a callback on this client. */
-  callsBack(text: string, client: object): void;
+  /**
+   * The handler sends a statement with a callback on this client. For a COMMIT, call the result when its turn has come. If that
+   * returns an error, roll back and answer with the error.
+   */
+  callsBack(text: string, client: object): (() => Error | undefined) | undefined;
   /** Whether a statement needs a verdict before it is sent. */
   suspects(text: string, sender: object | undefined): boolean;
   /** Rejects if the statement must not be sent. It looks at who awaits its promise, so give that only one listener. */

@@ -1,7 +1,7 @@
 // A write that a handler awaits outside its transaction is refused. Any other such write runs, because nobody may catch its error, and it
 // may be the work of a timer or a page. If that attempt does not commit, the message goes to quarantine, so that no retry repeats the write.
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
-import { InboxError } from "../../errors.ts";
+import { ignore, InboxError } from "../../errors.ts";
 import { placesIn } from "../../observe/place-of.ts";
 import type { HandlerRun, OutsideStatement, OutsideWatch } from "../../orm/handler-task.ts";
 import { onlyReads } from "../../orm/only-reads.ts";
@@ -27,6 +27,13 @@ interface Watched {
   readonly uncommitted: Map<string, OutsideWrites>;
 }
 
+/** A transaction that an ORM has begun with a callback. */
+interface Begun {
+  /** Who has waited for its BEGIN. */
+  readonly waiters: Waiters;
+  refusal?: InboxError;
+}
+
 const byDriver = new WeakMap<object, Watched>();
 
 const nameOf = ({ store, name }: LaneContext, item: Item): string =>
@@ -45,8 +52,8 @@ export class OutsideWrites implements OutsideWatch {
   #written: string | undefined;
   /** Describes the writes that have no verdict yet. */
   readonly #undecided = new Set<() => string>();
-  /** Who has waited for the BEGIN of each open transaction, by its client. */
-  readonly #transactions = new Map<object | undefined, Waiters>();
+  /** The open transactions, by their client. */
+  readonly #transactions = new Map<object | undefined, Begun>();
   #usedAt = 0;
   #usesOrm = false;
   #hasBegun = false;
@@ -95,11 +102,13 @@ export class OutsideWrites implements OutsideWatch {
     if (this.#run.state === "running") this.#surroundings.onBorrow(pool);
   }
 
-  /** Knex hides who waits for the writes in its transaction function, but not who waits for the transaction. */
-  callsBack(text: string, client: object): void {
-    if (/^(?:commit|rollback);?$/i.test(text)) this.#transactions.delete(client);
-    else if (/^(?:begin|set transaction)\b/i.test(text) && !isCalledByUser(stackTrace()))
-      this.#transactions.getOrInsertComputed(client, waitersOf);
+  callsBack(text: string, client: object): (() => Error | undefined) | undefined {
+    if (/^begin\b/i.test(text) && !isCalledByUser(stackTrace()))
+      this.#transactions.set(client, { waiters: waitersOf() });
+    const begun = this.#transactions.get(client);
+    if (begun === undefined || !/^(?:commit|rollback);?$/i.test(text)) return undefined;
+    this.#transactions.delete(client);
+    return /^commit/i.test(text) ? () => begun.refusal : undefined;
   }
 
   suspects(text: string, sender: object | undefined): boolean {
@@ -118,24 +127,35 @@ export class OutsideWrites implements OutsideWatch {
     const describe = (): string => describeWrite(statement.text, traces);
     const isCertain = changesData(statement.text);
     // A callback hides who waits for it. But an ORM that calls pg in that way waits itself, so its own callers count.
-    const isOfOrm = statement.answer === "callback" && !isCalledByUser(traces[1]);
-    const waiters = isOfOrm ? [waitersOf(), this.#transactions.get(statement.sender)] : [];
+    const { answer, sender } = statement;
+    const callersCount = answer === "cursor" || (answer === "callback" && !isCalledByUser(traces[1]));
+    let waiters = callersCount ? waitersOf() : undefined;
+    const begun = this.#transactions.get(sender);
     if (isCertain) this.#undecided.add(describe);
     this.#surroundings.context.sharing.profile.note(obstacles.outside);
     try {
       const isSame = this.#watched.database.isSame(statement);
       // Either way, the callers have time to reach their `await`.
       if (!(await (isSame === true ? nextTurn(true) : isSame))) return;
-      if (statement.answer === "promise") {
-        waiters.push(waitersOf());
+      if (answer === "promise") {
+        waiters = waitersOf();
         traces.push(stackTrace());
       }
-      const seen = waiters.find((one) => one !== undefined && this.#refuses(one));
-      if (seen !== undefined) throw this.#refuse(describe(), seen);
-      if (isCertain) this.#ran(describe);
+      if (waiters !== undefined && this.#refuses(waiters)) throw this.#refuse(describe(), waiters);
+      if (begun !== undefined && this.#refuses(begun.waiters) && this.#run.state !== "ended")
+        await this.#refuseCommit(begun, statement, describe);
+      else if (isCertain) this.#ran(describe);
     } finally {
       this.#undecided.delete(describe);
     }
+  }
+
+  /** Knex hides who waits for a write in its transaction function, but not who waits for the transaction. So the COMMIT gets the error. */
+  async #refuseCommit(begun: Begun, { ask }: OutsideStatement, describe: () => string): Promise<void> {
+    if (begun.refusal !== undefined) return;
+    begun.refusal = this.#refuse(describe(), begun.waiters);
+    // The write may need a row that the handler has locked.
+    await ask?.("set local lock_timeout = '1s'").catch(ignore);
   }
 
   /** A refusal ends a handler while the other branches of its `Promise.all` go on. That call still takes their errors. */

@@ -74,17 +74,20 @@ function sendWatched(
   watch: OutsideWatch | undefined,
 ): unknown {
   const call = (...given: unknown[]): unknown => callUnseen(query, sender, given);
-  const send = (): unknown => call(...args);
   const own = watch === undefined ? callbackIn(args) : bindCallback(args);
   const callback = isSubmitted ? (error: unknown) => (args[0] as Submitted).handleError(error) : own;
   if (of === "pool") watch?.borrows(sender);
   const text = textOf(args[0]);
-  if (of === "client" && callback !== undefined) watch?.callsBack(text, sender);
+  const refusalOf = of === "client" && callback !== undefined ? watch?.callsBack(text, sender) : undefined;
+  const send = (): unknown => {
+    const refusal = refusalOf?.();
+    return refusal === undefined ? call(...args) : call("rollback", () => callback!(refusal));
+  };
   const verdict = watch?.suspects(text, sender)
     ? watch.judge({
         text,
         sender,
-        answer: callback === undefined ? "promise" : "callback",
+        answer: isSubmitted ? "cursor" : callback === undefined ? "promise" : "callback",
         // Until the verdict, the question keeps the client busy. So the inbox does not take it for idle if it is released meanwhile.
         alwaysAsks: of === "client",
         ask: async (sql) => ((await call(sql)) as { rows: readonly object[] }).rows[0],

@@ -1,0 +1,36 @@
+// A refusal must reach only a promise that the handler awaits. The test runner fails a test in which any other rejects.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { message } from "../inbox/support.ts";
+import { subjectNames } from "./subjects.ts";
+import { testOrm } from "./test-orm.ts";
+
+for (const name of subjectNames)
+  test(`${name}: a query that nobody awaits or catches, in a transaction outside the handler's, does not reject`, async (t) => {
+    const { inbox, add, join, transaction, balance } = await testOrm(t, name);
+    const send = async (db: unknown): Promise<void> => void (await add(db, "a"));
+    const outcomeOf = async (id: string, work: (db: unknown) => Promise<unknown>): Promise<string> =>
+      (await inbox.process(message(id), async () => void (await transaction(work)))).outcome;
+
+    await t.test("beside a write that is awaited", async () => {
+      assert.equal(await outcomeOf("beside", async (db) => (void send(db), await add(db, "a"))), "rejected");
+      assert.equal(await balance(), 0);
+    });
+
+    await t.test("as its only write", async () => {
+      const outcome = await outcomeOf("only", async (db) => (void send(db), await join(db)));
+      const isRefused = name === "Knex" || name === "MikroORM";
+      assert.deepEqual([outcome, await balance()], isRefused ? ["rejected", 0] : ["applied", 1]);
+    });
+
+    // The others get the refusal at the write and roll back, as after any error. Their own check then fails each later query.
+    if (name !== "Knex") return;
+    await t.test("that reads and then writes, beside writes that are awaited", async () => {
+      const readAndSend = async (db: unknown): Promise<void> => (await join(db), await send(db));
+      const outcome = await outcomeOf("late", async (db) => {
+        void readAndSend(db);
+        for (let round = 0; round < 5; round++) await add(db, "a");
+      });
+      assert.deepEqual([outcome, await balance()], ["rejected", 0]);
+    });
+  });
