@@ -1,8 +1,10 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { EventEmitter } from "node:events";
 import { invalidOption } from "../errors.ts";
-import { onlyCounts } from "../util/sql-text/statement-kind.ts";
-import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { changesData, onlyCounts } from "../util/sql-text/statement-kind.ts";
+import { callBefore, hasMethods, textOf, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { outsideWatch } from "./outside/outside-watch.ts";
+import { replaceMethod } from "./replace-method.ts";
 
 interface Transaction {
   readonly invalidated: boolean;
@@ -16,6 +18,10 @@ interface Begun {
   readonly driverTx?: { acquireClient?(): Promise<{ getTransactionStatus?(): string }> };
   readonly stack?: { readonly top: object };
   readonly entry?: object;
+}
+
+interface Driver {
+  query(request: unknown): AsyncIterable<object>;
 }
 
 interface Runtime {
@@ -36,6 +42,17 @@ const opened = new WeakMap<Transaction, Begun & { readonly client: object }>();
 
 const unknownVersion = "The inbox does not know this version of Prisma. Use 8.0 or 8.1.";
 const hasQueries = (given: object): boolean => hasMethods(given, "query", "execute", "toSql", "transaction");
+
+/** Reads all rows of a handler's write at once. If Prisma streams them, its `finally` hides who awaits the write. */
+function rowsOfWrite(driver: Driver, request: unknown): Promise<object> | undefined {
+  if (outsideWatch() === undefined || !changesData(textOf(request))) return undefined;
+  return (async () => {
+    const rows: object[] = [];
+    // `Array.fromAsync` would end the async stack trace.
+    for await (const row of driver.query(request)) rows.push(row);
+    return { columns: [], rows };
+  })();
+}
 
 /** Runs statements in a transaction of the application. All values in the rows are text, because Prisma does not tell their types. */
 const throughPlans = (tx: Transaction): object => ({
@@ -59,6 +76,7 @@ export const prisma8: OrmKind<Client, Transaction> = {
     const runtime = prisma.runtime();
     const { driver = {} } = runtime;
     if (!hasMethods(driver, "query", "execute")) throw invalidOption(unknownVersion);
+    replaceMethod(driver, "queryAll", (call, args) => call(args) ?? rowsOfWrite(driver as Driver, args[0]));
     for (const name of ["query", "queryAll", "execute"]) callBefore(driver, name, borrows);
     const connect = runtime.connection.bind(runtime);
     runtime.connection = async (options) => {

@@ -211,6 +211,12 @@ for (const cursor of [undefined, { batchSize: 1 }])
     }
     const read = await inbox.process(message("read"), async () => (await Account.all()).length);
     assert.equal(read.result, 2);
+    let created: PromiseLike<unknown> | undefined;
+    const unawaited = await inbox.process(
+      message("audit"),
+      () => void (created = writes["create"]!().then()),
+    );
+    assert.deepEqual([unawaited.outcome, await created], ["applied", { id: "new", balance: 1 }]);
   });
 
 test("a handler cannot write through a method that a later Prisma adds to its driver", async (t) => {
