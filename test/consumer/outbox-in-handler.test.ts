@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { defineConsumer, PermanentError, sent, type HandlerContext, type Message } from "../../src/index.ts";
+import {
+  defineConsumer,
+  detached,
+  PermanentError,
+  sent,
+  type HandlerContext,
+  type Message,
+} from "../../src/index.ts";
 import { requestedEffects } from "../../src/testing/requested-effects.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { resultOf } from "../support/failed-call.ts";
@@ -152,22 +159,41 @@ test("calls of both outboxes take effect in their order", async (t) => {
   assert.equal((late.error as { code?: string }).code, "effect-conflict");
 });
 
-test("a call in another transaction does not wait for the handler's effects, nor commit them", async (t) => {
+test("a call in another transaction is refused if the handler awaits it", async (t) => {
+  const { outbox, pool, handle, waiting } = await payouts(t);
+  await inTransaction(pool, (tx) => outbox.send(tx, text("a")));
+  const calls: ((tx: HandlerContext["tx"]) => Promise<unknown>)[] = [
+    (tx) => outbox.send(tx, text("b")),
+    (tx) => outbox.sendAll(tx, [text("b"), text("c")]),
+    (tx) => outbox.cancel(tx, text("a")),
+    (tx) => outbox.replace(tx, text("a", "second")),
+  ];
+  for (const call of calls) {
+    const { outcome, error } = await handle("", () => inTransaction(pool, (tx) => call(tx as never)));
+    assert.equal(outcome, "rejected");
+    assert.match(String(error), /writes outside its transaction: .*outbox-in-handler\.test\.ts:\d+/);
+  }
+  assert.deepEqual(await waiting(), ["a first"]);
+});
+
+test("an unawaited call in another transaction does not wait for the handler's effects, nor commit them", async (t) => {
   const { outbox, pool, handle, waiting } = await payouts(t);
   const { outcome } = await handle("", async ({ outbox: own }) => {
     for (const id of ["a", "b"]) own.send(text(id));
-    await inTransaction(pool, (tx) => outbox.send(tx, text("a")));
+    const stored = gate();
+    void inTransaction(pool, (tx) => outbox.send(tx, text("a"))).then(() => stored.open());
+    await stored.opened;
     assert.deepEqual(await waiting(), ["a first"]);
   });
   assert.deepEqual([outcome, await waiting()], ["applied", ["a first", "b first"]]);
 });
 
-test("a call in another transaction works after an error has aborted the handler's", async (t) => {
+test("a detached call in another transaction works after an error has aborted the handler's", async (t) => {
   const { outbox, pool, handle, waiting } = await payouts(t);
   await handle("", async ({ tx: aborted, outbox: own }) => {
     own.send(text("a"));
     await aborted.query("select 1 / 0").catch(async (error: unknown) => {
-      await inTransaction(pool, (tx) => outbox.send(tx, text("a")));
+      await detached(() => inTransaction(pool, (tx) => outbox.send(tx, text("a"))));
       throw new PermanentError(String(error));
     });
   });
