@@ -14,18 +14,32 @@ import { byPrincipal, messageIdentityOf } from "./identity/route-identity.ts";
  */
 export function refuseSharedTypes({ routes, protect }: ConsumerDefinition): void {
   const kindOf = (route: AnyRoute): string => (route.protect ?? protect)?.kind ?? "ids";
-  const all = Object.entries<AnyRoute>(routes).filter(
-    ([, route]) => route.ignore === undefined && ["ids", "versions"].includes(kindOf(route)),
+  const all = Object.entries<AnyRoute>(routes).filter(([, route]) =>
+    ["ids", "versions"].includes(kindOf(route)),
   );
   for (const [at, [name, route]] of all.entries())
     for (const [other, earlier] of all.slice(0, at)) {
       const type = contestedType(earlier, route);
-      if (type === undefined || kindOf(earlier) !== kindOf(route)) continue;
-      if (shareProducer(earlier, route) && shareTenant(earlier, route)) throw refusal(other, name, type);
+      if (type === undefined || kindOf(earlier) !== kindOf(route) || areSetApart(earlier, route)) continue;
+      if (shareProducer(earlier, route) && shareTenant(earlier, route))
+        throw refusal([other, earlier], [name, route], type);
     }
 }
 
-function refusal(first: string, second: string, type: string): Error {
+/**
+ * Whether the program says that no event needs both routes: by `ignore: () => false`, or by giving each route its own condition.
+ * A condition on one route, or the same on both, leaves events that both take, as when it only skips pings.
+ */
+const areSetApart = ({ ignore: one }: AnyRoute, { ignore: other }: AnyRoute): boolean =>
+  one?.length === 0 || other?.length === 0 || (one !== undefined && other !== undefined && one !== other);
+
+type NamedRoute = readonly [name: string, route: AnyRoute];
+
+function refusal([first, one]: NamedRoute, [second, other]: NamedRoute, type: string): Error {
+  const line =
+    one.ignore && other.ignore
+      ? `give ${second} its own function: ignore: (message) => theSameCondition(message)`
+      : `add this to ${other.ignore ? first : second}: ignore: () => false`;
   const shown = showValue(type, 256);
   const both =
     "async (message, context) => [await first(message, context), await second(message, context)].flat().filter(Boolean)";
@@ -41,7 +55,7 @@ function refusal(first: string, second: string, type: string): Error {
         ];
   return invalidOption(
     `The routes ${first} and ${second} have different ${what}, and may get the same event. An event is applied once, so one function would be skipped. ` +
-      `${advice} If no event reaches both routes, or either function may apply it, add this to ${second}: ignore: () => false.`,
+      `${advice} If no event reaches both routes, or either function may apply it, ${line}.`,
   );
 }
 

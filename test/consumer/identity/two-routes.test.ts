@@ -52,6 +52,8 @@ const refused: Record<string, [Changes, Changes]> = {
   versions: both({ protect }),
 };
 
+const isPing = ({ type }: { type: string | undefined }) => type === "ping";
+
 const allowed: Record<string, [Changes, Changes]> = {
   "one handler": [{}, { handler: first }],
   "one function, once in byType": [{}, { handler: only("paid", first) }],
@@ -59,11 +61,19 @@ const allowed: Record<string, [Changes, Changes]> = {
   "different producers": [{}, { format: json("bank") }],
   "different tenants": [{ tenant: "a" }, { tenant: "b" }],
   "the option ignore": [{}, { ignore: () => false }],
+  "that option beside a condition": [{ ignore: () => false }, { ignore: isPing }],
+  "a condition for each": [{ ignore: isPing }, { ignore: (message) => !isPing(message) }],
   "no ids": [{}, { protect: idempotent() }],
   "no format": both({ format: undefined }),
   "two hooks at GitHub": both({ format: undefined, webhook: github({ secret }) }),
   "two apps at Slack": both({ format: undefined, webhook: slack({ secret }) }),
 };
+
+test("a condition on one route, or the same on both, does not set two routes apart", () => {
+  assert.throws(() => define({ ignore: isPing }, {}), /add this to b: ignore: \(\) => false/);
+  assert.throws(() => define({}, { ignore: isPing }), /add this to a: ignore: \(\) => false/);
+  assert.throws(() => define({ ignore: isPing }, { ignore: isPing }), /give b its own function/);
+});
 
 for (const [name, routes] of Object.entries(refused))
   test(`two routes of one producer are refused: ${name}`, () => {
