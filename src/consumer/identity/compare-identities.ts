@@ -1,4 +1,5 @@
 // Compares what decides a duplicate with what the database has recorded, before a process takes its first message.
+import { hash } from "node:crypto";
 import { InboxError } from "../../errors.ts";
 import { isFixed } from "../../message/formats/identified-by.ts";
 import { property } from "../../message/property.ts";
@@ -25,7 +26,7 @@ interface Compared extends IdentifiedRoute {
   readonly recorded: RecordedIdentity | undefined;
   /** What it has had so far, if that is known. */
   readonly before: RouteIdentity | undefined;
-  /** Its names, and the path of its webhook. By the path, a route is found after a rename without `formerNames`. */
+  /** Its names, and the hash of its webhook's path. By the path, a route is found after a rename without `formerNames`. */
   readonly places: readonly string[];
 }
 
@@ -85,7 +86,8 @@ const takesEffects = ({ destinations = {} }: ConsumerDefinition, name: string): 
 const routesOf = (consumer: ConsumerDefinition, rows: readonly RecordedIdentity[]): readonly Compared[] =>
   Object.entries(consumer.routes).map(([name, definition]) => {
     const names = namesOf(name, definition);
-    const path = definition.webhook && pathOf(name, definition.webhook);
+    // A path may be the only secret of a sender that cannot sign.
+    const path = definition.webhook && `/${hash("sha256", pathOf(name, definition.webhook))}`;
     const recorded = rows.find((row) => names.includes(row.name)) ?? rows.find((row) => row.name === path);
     return {
       name,

@@ -445,7 +445,7 @@ create table inbox.declared_route (
 -- What decides a duplicate on each route. A process compares its routes with this before it takes a message.
 create table inbox.route_identity (
   consumer    text collate "C" not null,
-  -- A name of the route, as in waiting, or the path of its webhook.
+  -- A name of the route, as in waiting, or "/" and the hash of its webhook's path.
   name        text collate "C" not null,
   -- As JSON: the protection, and where the id, the producer and the tenant come from.
   identity    text collate "C" not null,

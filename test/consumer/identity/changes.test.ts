@@ -173,7 +173,12 @@ test("a change passes once the old ids are gone", async (t) => {
 
 test("a renamed route is found by its former name, or by its path", async (t) => {
   const webhook = { verify: false, keepFailed: true, path: "/pay" } as const;
-  const { starts } = await afterFirstRelease(t, { webhook });
+  const { starts, pool } = await afterFirstRelease(t, { webhook });
+  // A path may be a secret.
+  assert.deepEqual(
+    (await pool.query("select from inbox.route_identity r where r::text like '%/pay%'")).rows,
+    [],
+  );
   await assert.rejects(starts({ ...renamed, formerNames: ["pay"] }, "bank"), refused);
   await assert.rejects(starts({ ...renamed, webhook }, "bank"), refused);
   await starts(renamed, "bank");
