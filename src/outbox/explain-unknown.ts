@@ -38,16 +38,22 @@ export async function explainUnknown(
   const other = await findNamesake(tx, effect, likely);
   if (other === undefined) return;
   if (effect.omitsTenant === true && other.producer === effect.producer)
-    throw new InboxError(
-      "invalid-effect",
-      `The effect ${showValue(effect.id)} to ${showValue(effect.destination)} was not cancelled or replaced, because it has a tenant, and the call names none. ` +
-        'Pass its tenant. If you mean an effect without a tenant, pass tenant: "".',
-    );
+    throw tenantInDoubt({ ...effect, ...other });
   const text =
     `The effect ${showValue(effect.id)} to ${showValue(effect.destination)} was not cancelled or replaced, because it is unknown for ` +
     `${nameOf(effect)}. An effect with that id exists for ${nameOf(other)}. If you meant that effect, name its tenant and producer.`;
   log.repeated("warn", `unknown effect ${effect.destination} ${other.producer}`, text);
 }
+
+/** The error for a call that names no tenant, and would miss the effect that was `found` under the same id. */
+export const tenantInDoubt = (found: NamedEffect): InboxError =>
+  new InboxError(
+    "invalid-effect",
+    `The effect ${showValue(found.id)} to ${showValue(found.destination)} was not cancelled or replaced, because ` +
+      (found.tenant === ""
+        ? 'it has no tenant, and the call has that of its message. To reach it, pass tenant: "". If you mean the tenant\'s own effect, pass tenant: message.tenant.'
+        : 'it has a tenant, and the call names none. Pass its tenant. If you mean an effect without a tenant, pass tenant: "".'),
+  );
 
 const nameOf = ({ tenant, producer }: Owner): string =>
   `tenant ${showValue(tenant)} and producer ${showValue(producer)}`;

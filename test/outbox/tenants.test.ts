@@ -108,8 +108,15 @@ test("a tenant does not take the effect that a declared consumer has requested w
   await handle(inbox, "z", (outbox) => outbox.send({ ...mail("named"), tenant: "" }));
   await handle(inbox, "", (outbox) => (outbox.send(mail("early")), outbox.replace(mail("early", "second"))));
   for (const id of ["kept", "named", "early"]) {
-    assert.equal(await handle(inbox, "a", (outbox) => outbox.cancel(mail(id))), "unknown", id);
-    assert.equal(await handle(inbox, "a", (outbox) => outbox.replace(mail(id, "third"))), "unknown", id);
+    for (const call of ["cancel", "replace"] as const) {
+      const effect = mail(id, "third");
+      assert.equal(await handle(inbox, "a", (outbox) => outbox[call](effect)), "invalid-effect", id);
+      assert.equal(
+        await handle(inbox, "a", (outbox) => outbox[call]({ ...effect, tenant: "a" })),
+        "unknown",
+        id,
+      );
+    }
   }
   await handle(inbox, "a", (outbox) => [outbox.send(mail("sent")), outbox.send(mail("other", "second"))]);
   assert.ok(!logged.some((line) => line.includes("Both count as one effect")));

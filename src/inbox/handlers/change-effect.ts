@@ -2,7 +2,7 @@ import { descentOf } from "../../message/descent.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Message } from "../../message/message.ts";
 import { withAddress } from "../../outbox/check-effect.ts";
-import { explainUnknown, type Sought } from "../../outbox/explain-unknown.ts";
+import { explainUnknown, tenantInDoubt, type Sought } from "../../outbox/explain-unknown.ts";
 import type { ChangeIn, EffectAddress } from "../../store/effects/cancel.ts";
 import { sendStatement } from "../../store/effects/send.ts";
 import { InboxStatement } from "../../store/transaction/own-role.ts";
@@ -53,8 +53,10 @@ export async function changeEffect<Effect extends EffectAddress & Inheriting & S
   );
   let answer = await change(within, withAddress(requested[0]!));
   const bare = answer === "unknown" ? requested[1] : undefined;
-  // An effect that a declared consumer has requested without a tenant belongs to no tenant.
-  if (bare !== undefined && (await requestedOf(tx, store.schema, [bare.digest])).get(bare.digest) !== true) {
+  if (bare !== undefined) {
+    // An effect that a declared consumer has requested without a tenant belongs to no tenant. The handler may mean it, or its tenant's.
+    if ((await requestedOf(tx, store.schema, [bare.digest])).get(bare.digest) === true)
+      throw tenantInDoubt(bare);
     answer = await change(within, withAddress(bare));
     if (answer !== "unknown") noteTakenWithoutTenant(settings.log, effect);
   }
