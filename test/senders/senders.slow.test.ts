@@ -14,13 +14,14 @@ const record = ({ producer, id, type, key }: Message) =>
 
 async function routeWith(t: TestContext, route: Partial<RouteDefinition>) {
   const place = await shop(t);
-  const open = (hook: Partial<RouteDefinition>) => {
+  /** Another sender needs another `name`, because a route keeps its producer. */
+  const open = (hook: Partial<RouteDefinition>, name = "hook") => {
     const consumer = defineConsumer({
       ...place.options,
       handlerTimeoutMs: 600_000,
-      routes: { hook: { handler: record, ...hook } },
+      routes: { [name]: { handler: record, ...hook } },
     });
-    return place.closing(consumer).route("hook").fetch;
+    return place.closing(consumer).route(name).fetch;
   };
   const fetch = open(route);
   return { ...place, open, fetch, status: async (request: Request) => (await fetch(request)).status };
@@ -100,11 +101,14 @@ test("a failure waits for a sender that repeats, and is due at once for one that
   for (const [name, one] of Object.entries<Case>(cases)) {
     const handler = (): never => assert.fail("The handler fails.");
     const before = await admin.countWaiting({ state: "ready" });
-    await open({
-      webhook: one.make({ secret: one.secret, ...patient }),
-      handler,
-      retry: { delayMs: 600_000, maxDelayMs: 600_000 },
-    })(genuine(one, 1));
+    await open(
+      {
+        webhook: one.make({ secret: one.secret, ...patient }),
+        handler,
+        retry: { delayMs: 600_000, maxDelayMs: 600_000 },
+      },
+      name,
+    )(genuine(one, 1));
     if ((await admin.countWaiting({ state: "ready" })) > before) stored.push(name);
   }
   assert.deepEqual(stored, ["github", "twilio", "slack"]);
@@ -306,7 +310,10 @@ test("Adyen's signature does not fit an item whose colons have moved, and Adyen 
   };
   assert.equal(await status(item("order", 42, "500:EUR")), 401);
   assert.equal(await status(item("order:42", 500, "EUR")), 204);
-  const paddle = open({ webhook: senders.paddle({ secret: cases.paddle.secret, ...patient }), handler });
+  const paddle = open(
+    { webhook: senders.paddle({ secret: cases.paddle.secret, ...patient }), handler },
+    "paddle",
+  );
   await paddle(signed(cases.paddle, { json: { event_id: "e", occurred_at: "2999-01-02T00:00:00.123456Z" } }));
   assert.deepEqual(times, ["2999-01-01T00:00:00.000Z", "2999-01-02T00:00:00.123Z"]);
 });

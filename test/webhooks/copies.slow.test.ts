@@ -169,8 +169,8 @@ test("a copy waits as long as its handler has asked, and a permanent error of a 
 });
 
 test("a repeat that meets a worker at the copy is not applied again", async (t) => {
-  const { state, status, bookings, work } = await hook(t);
-  // With a key, the repeat would wait for the worker's handler.
+  const { state, status, bookings, work } = await hook(t, { keyless: "parallel" });
+  // With a key, or without that option, the repeat would wait for the worker's handler.
   const request = () => signed(cases.stripe, { json: { id: "evt_1" } });
   await status(request());
   const [begun, goOn] = [gate(), gate()];

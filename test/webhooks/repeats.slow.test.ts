@@ -365,7 +365,7 @@ for (const [sender, expected] of [
 ] as const)
   test(`without ids, a sender that ${sender} gets a final answer although an earlier delivery is in quarantine`, async (t) => {
     const route = { protect: idempotent(), webhook: senders[sender]({ secret: "s" }) };
-    const { replica, pause, state, admin, waiting } = await vendorShop(t, route);
+    const { replica, pause, state, admin, waiting, pool } = await vendorShop(t, route);
     const one = replica();
     for (const trouble of [() => Promise.reject(new PermanentError("never")), fail]) {
       await pause();
@@ -376,6 +376,8 @@ for (const [sender, expected] of [
     }
     assert.equal(await admin.countQuarantine(), 1);
     assert.ok((await waiting()).some(({ state }) => state === "scheduled"));
+    // Until then, the stored delivery keeps its place, and a repeat waits behind it without running.
+    await pool.query("update inbox.waiting set last_failed_at = last_failed_at - interval '1 minute'");
     const statuses = [];
     while (statuses.length < expected.length) statuses.push(await one.status(1));
     assert.deepEqual(statuses, expected);
