@@ -245,6 +245,8 @@ for (const [name, route, body, type] of [
       const { authorization, ...rest } = headers;
       const all = Object.fromEntries(request!.headers);
       const copies = [structuredClone(headers), rest, [...new Headers(request!.headers)], inspect(request)];
+      assert.deepEqual(Object.fromEntries(new Headers(headers)), headers);
+      assert.equal(inspect(headers), inspect(rest));
       const read = [
         request!.url,
         all["x-event"],

@@ -72,16 +72,44 @@ function hasUrl({ secretParameters, leftOut }: RequestParts, { keepUrl }: KeptPa
   return !needed.some((name) => missing.includes(name.toLowerCase()));
 }
 
-const readerOf = Symbol("reader");
+const readers = new WeakMap<object, Reader>();
 
-/** All messages share the getter of a name, so their headers keep one shape. */
-const refusing = byText((name) => ({
-  get(this: { readonly [readerOf]: Reader }): never {
-    return refuseHeader(this[readerOf], name);
-  },
-}));
+/**
+ * Returns the prototype that has the getters for a list of hidden headers. `new Headers(…)` would read an own property even if it is not
+ * enumerable. Libraries take an object for plain if its prototype has none itself, so this one copies `Object.prototype`.
+ */
+const hiding = byText((names): object => {
+  const getters = names.split(" ").map((name): [string, PropertyDescriptor] => [
+    name,
+    {
+      get(this: object): string | undefined {
+        return readHidden(readers.get(this), name);
+      },
+      set(this: object, value: unknown): void {
+        Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true });
+      },
+    },
+  ]);
+  return Object.create(null, {
+    ...Object.fromEntries(getters),
+    ...Object.getOwnPropertyDescriptors(Object.prototype),
+    [inspect.custom]: { value: plainCopy },
+  }) as object;
+});
 
-/** Returns a message as its handler gets it. The headers that throw are not enumerable, so it can log or copy all the others. */
+function plainCopy(this: object): object {
+  return { ...this };
+}
+
+/** A library may have cloned the headers with their prototype. Such a copy has no reader, and no hidden headers. */
+function readHidden(reader: Reader | undefined, name: string): string | undefined {
+  if (reader === undefined) return undefined;
+  const state = requestStateOf(reader.message);
+  if (state?.arrival === undefined || !showsWholeRequest(state)) return refuseHeader(reader, name);
+  return state.arrival.sent.find(([one]) => one === name)?.[1];
+}
+
+/** Returns a message as its handler gets it. A list of its headers has none of those that throw, so it can log or copy all the others. */
 export function withShownHeaders<Data>(message: Message<Data>, listed: KeptParts): Message<Data> {
   const state = requestStateOf(message);
   const arrival = state?.arrival;
@@ -92,15 +120,20 @@ export function withShownHeaders<Data>(message: Message<Data>, listed: KeptParts
   const lacks = (name: string): boolean => !(name in headers) && !isNamed(name);
   const isNamed = (name: string): boolean =>
     arrival?.named.has(name) ?? (isAlwaysNamed(name) || stored!.headers[name] !== undefined);
+  const hidden: string[] = [];
   if (arrival !== undefined && showsWholeRequest(state!)) {
     // A handler that passes all its headers on must not store a credential.
-    for (const [name, value] of arrival.sent)
-      if (lacks(name)) Object.defineProperty(headers, name, { value, enumerable: !isChecked(arrival, name) });
+    for (const [name, value] of arrival.sent.filter(([one]) => lacks(one)))
+      if (isChecked(arrival, name)) hidden.push(name);
+      else headers[name] = value;
   } else {
-    Object.defineProperty(headers, readerOf, { value: { message, listed } satisfies Reader });
     // No message has `authorization`, so a logger may look for it.
     for (const name of stored?.dropped ?? arrival?.sent.map(([one]) => one) ?? [])
-      if (lacks(name) && !loginHeaders.includes(name)) Object.defineProperty(headers, name, refusing(name));
+      if (lacks(name) && !loginHeaders.includes(name)) hidden.push(name);
+  }
+  if (hidden.length > 0) {
+    readers.set(headers, { message, listed });
+    Object.setPrototypeOf(headers, hiding(hidden.join(" ")));
   }
   return shownAs(message, { headers });
 }
