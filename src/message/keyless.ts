@@ -14,6 +14,9 @@ export const keyOfPartition = (partition: string): string => `${prefix}${partiti
 export const keyOfRoute = (storesAs: string, tenant: string): string =>
   `${routeKeyPrefix}${storesAs} ${crc32(tenant) % 1_024})`;
 
+/** The events of one request take turns under this key. It counts as a route's key, so a worker replaces it by that. */
+export const keyOfList = (listId: string): string => `${routeKeyPrefix}${listId})`;
+
 /** Whether a message came without a key, and has that of its partition or its route. */
 export const hasStandInKey = ({ key }: Pick<Message, "key">): boolean => key?.startsWith(prefix) === true;
 

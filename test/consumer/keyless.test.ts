@@ -150,6 +150,42 @@ test("requests and calls that overlap stay parallel if the format names no key",
   );
 });
 
+test("a new webhook without a key is stored behind those that wait, and runs at once when none does", async (t) => {
+  const { open, booked } = await releases(t);
+  const [begun, goOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const handler: MessageHandler = async (one, context) => {
+    if (one.id === "first") await (begun.resolve(), goOn.promise);
+    return book(one, context);
+  };
+  const route = { webhook, format: formats.json(byId), handler };
+  const replicas = [open({ orders: route }), open({ orders: route })];
+  for (const id of ["first", "second"])
+    await replicas[0]!.route("orders").accept({ ...message(id), payload: JSON.stringify({ id }) });
+  await Promise.all(replicas.map((one) => one.start(quietly)));
+  await begun.promise;
+  const statuses = [await post(replicas[0]!, "third"), await post(replicas[1]!, "fourth")];
+  goOn.resolve();
+  assert.deepEqual(
+    [statuses, await booked(4)],
+    [[202, 202], entries(["first", "second", "third", "fourth"])],
+  );
+  assert.equal(await post(replicas[0]!, "fifth"), 204);
+});
+
+test("the events of one request take turns, while requests stay parallel", async (t) => {
+  const { open, bookings } = await releases(t);
+  const send = async (consumer: Consumer, list: readonly string[]): Promise<number> => {
+    const body = JSON.stringify(list.map((id) => ({ specversion: "1.0", source: "shop", type: "paid", id })));
+    const headers = { "content-type": "application/cloudevents-batch+json" };
+    const request = new Request("http://localhost/orders", { method: "POST", body, headers });
+    return (await consumer.route("orders").fetch(request)).status;
+  };
+  assert.equal(await send(open({ orders: { webhook, format: "cloudevents", handler: counts } }), ids), 204);
+  assert.equal(new Set(await bookings()).size, ids.length);
+  const both = open({ orders: { webhook, format: "cloudevents", handler: meeting() } });
+  assert.deepEqual(await Promise.all([send(both, ["a", "b"]), send(both, ["c", "d"])]), [204, 204]);
+});
+
 test("a handler without a key may store and process other messages of its own route", async (t) => {
   const { open, booked } = await releases(t);
   const handler: MessageHandler = async (one, context) => {

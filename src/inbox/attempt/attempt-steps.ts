@@ -75,7 +75,7 @@ export async function finishClaim(attempt: Attempt, claim: Claim): Promise<numbe
   const beginning = tx.begun();
   if (beginning !== undefined) await beginning;
   const fresh = noteClaim(attempt, claim);
-  checkLines(tx, given, claimed);
+  checkLines(context, tx, { batch: given, claimed });
   if (!handles || fresh === 0) return fresh;
   if (keys !== undefined && !tx.hasKeys()) await keys.wait.lock(tx, false);
   if (context.pause.isOutdated) await renewPause(context, tx);

@@ -7,6 +7,8 @@ import type { LaneTransaction } from "../../store/transaction/lane-transaction.t
 import type { Claimed } from "../claim/claiming.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import type { InboxSettings } from "../options.ts";
+import { keyOfLine } from "../stand-in-key.ts";
 import { mustWait, repeatMustWait } from "./order-rule.ts";
 import { storesNothing } from "./webhook-rules.ts";
 
@@ -22,11 +24,13 @@ export class GivesWay extends Error {
 /** Whether a stored webhook runs only to show that the handler works. See `Round`. */
 export const isOnTrial = ({ pending }: Item): boolean => pending?.run?.step.isTrial === true;
 
-const asks = ({ line, message }: Item): boolean => line !== undefined && message.key !== undefined;
+/** The new webhooks of a batch that have an order to keep. */
+const askingIn = (settings: InboxSettings, batch: Batch): Batch =>
+  batch.filter(({ line, message }) => line !== undefined && keyOfLine(settings, message) !== undefined);
 
 /** What the claim of a batch asks about stored webhooks, if anything. */
 export function lineQuestion({ store, name, settings }: LaneContext, batch: Batch): LineQuestion | undefined {
-  const asking = batch.filter(asks);
+  const asking = askingIn(settings, batch);
   const [first] = asking;
   if (first === undefined) return undefined;
   const isTenant = store.schemaFor !== undefined && store.schema !== homeName;
@@ -35,22 +39,27 @@ export function lineQuestion({ store, name, settings }: LaneContext, batch: Batc
     detour: isTenant ? { schema: homeName, queue: detourName(name.consumer, store.schema) } : undefined,
     sources: settings.route.names,
     tenants: asking.map(({ tenant }) => tenant),
-    keys: asking.map(({ message }) => message.key!),
+    keys: asking.map(({ message }) => keyOfLine(settings, message)!),
   };
 }
 
 /** Throws `GivesWay` if a new webhook of the batch has a stored one before it. A repeat has the place of its copy. */
-export function checkLines(tx: LaneTransaction, batch: Batch, { open, behind }: Claimed): void {
+export function checkLines(
+  { settings }: LaneContext,
+  tx: LaneTransaction,
+  { batch, claimed: { open, behind } }: { readonly batch: Batch; readonly claimed: Claimed },
+): void {
   // These would be stored behind a parked key.
   const hooks = behind.size === 0 ? undefined : [...behind].filter((item) => storesNothing(item));
   if (hooks !== undefined && hooks.length > 0) throw new GivesWay(hooks);
   const lines = tx.webhooksAhead();
   if (lines === undefined) return;
-  const items = batch.filter(asks).filter((item, i) => {
+  const items = askingIn(settings, batch).filter((item, i) => {
     if (!open.includes(item) || behind.has(item)) return false;
     const { copy, request, message } = item;
     const ahead = lines[i]!.filter(({ position }) => copy === undefined || position < BigInt(copy.position));
-    if (hasRouteKey(message)) return ahead.some(({ state }) => state === "untried");
+    if (message.key === undefined || hasRouteKey(message))
+      return ahead.some(({ state }) => state === "untried");
     const isRepeat = copy !== undefined && request?.isStoredFirst !== true;
     return isRepeat ? repeatMustWait(ahead) : mustWait(ahead, message.type ?? "");
   });

@@ -28,6 +28,8 @@ export class RequestState {
   /** The `Exchange` for its bound handler. The inbox does not read it. */
   exchange: object | undefined;
   line: WebhookLine | undefined;
+  /** The same for all messages of a request that has several. */
+  listId: string | undefined;
   /** Whether it is stored if its handler fails. A stop may end its stalled statement for that. */
   isInHand = false;
   /** Whether its caller acts on the answer, so that it must be applied now or never. */

@@ -1,4 +1,6 @@
+import { randomUUID } from "node:crypto";
 import type { Answer } from "../../inbox/calls/answers.ts";
+import { ensureRequestState } from "../../inbox/stored-webhooks/request-state.ts";
 import { isRejected, type Message, type Received, type RejectedMessage } from "../../message/message.ts";
 import { senderIn } from "../../message/senders/sender.ts";
 import { noteExchange } from "../exchange.ts";
@@ -84,6 +86,8 @@ function forSender(stored: Answer, { options, settings }: VerifiedRequest): Answ
 async function answerBatch(messages: readonly Received[], verified: VerifiedRequest): Promise<Response> {
   const { request, settings, settle, options } = verified;
   noteExchange(messages, { route: options.engine.route, request });
+  const listId = randomUUID();
+  for (const one of messages) ensureRequestState(one).listId = listId;
   const processed = await settle(messages, (call) => options.engine.processBatch(messages, call));
   return (
     (await refusalResponse(messages, processed, verified)) ??
