@@ -6,9 +6,10 @@ const rowChange = /^(?:insert|update|delete|merge)$/;
 /** Whether a text visibly changes data. What a function does inside a SELECT cannot be seen. */
 export const changesData = (text: string): boolean =>
   sqlStatements(text).some((tokens) =>
-    tokens.some(
-      ({ key }, at) =>
-        change.test(key) && /^[()]$/.test(tokens[at - 1]?.key ?? "(") && tokens[at + 1]?.key !== "(",
+    tokens.some(({ key }, at) =>
+      at === 0
+        ? change.test(key)
+        : rowChange.test(key) && /^[()]$/.test(tokens[at - 1]!.key) && Boolean(tokens[at + 1]?.name),
     ),
   );
 
