@@ -5,7 +5,7 @@ import pg from "pg";
 import postgresJs from "postgres";
 import postgresJs4 from "postgres-4";
 import { ignore } from "../../src/errors.ts";
-import { defineConsumer, detached, sql, type MessageHandler } from "../../src/index.ts";
+import { defineConsumer, detached, ignored, sql, type MessageHandler } from "../../src/index.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { resultOf } from "../support/failed-call.ts";
@@ -90,6 +90,16 @@ for (const [name, connect] of Object.entries(drivers)) {
         await tx.query(insert("paid"));
       });
       assert.deepEqual(await take(2), ["audit", "paid"]);
+    });
+
+    await t.test("an audit line for a message that is ignored, and for its duplicates", async () => {
+      const audit = async (): Promise<void> => void (await app.query(insert("seen")));
+      for (let copy = 0; copy < 3; copy++) {
+        const { outcome, error } = await process("test mode", () => (void audit(), ignored("test mode")));
+        const unaudited = await process("unaudited", () => ignored("test mode"));
+        assert.deepEqual([outcome, error], [unaudited.outcome, undefined]);
+        assert.deepEqual(await take(1), ["seen"]);
+      }
     });
 
     await t.test("a write to another database, also in a transaction and before a retry", async (t) => {

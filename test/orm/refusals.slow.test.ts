@@ -1,6 +1,7 @@
 // A refusal must reach only a promise that the handler awaits. The test runner fails a test in which any other rejects.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sql, type MessageHandler } from "../../src/index.ts";
 import { message } from "../inbox/support.ts";
 import { subjectNames } from "./subjects.ts";
 import { testOrm } from "./test-orm.ts";
@@ -33,4 +34,21 @@ for (const name of subjectNames)
       });
       assert.deepEqual([outcome, await balance()], ["rejected", 0]);
     });
+  });
+
+for (const name of ["Drizzle on pg", "Drizzle on postgres.js", "Knex", "Prisma"] as const)
+  test(`${name}: a helper that awaits its write has sent it, even if the handler returns at once`, async (t) => {
+    const { inbox, add, outside, balance } = await testOrm(t, name);
+    const audit = async (): Promise<void> => void (await add(outside, "a"));
+    const audits: Promise<void>[] = [];
+    const handlers: MessageHandler[] = [
+      () => (audits.push(audit()), sql`select 1`),
+      async (_, { tx }) => (await tx.query("select 1"), void audits.push(audit())),
+    ];
+    for (const [at, handler] of handlers.entries()) {
+      const { outcome, error } = await inbox.process(message(`m${at}`), handler);
+      assert.deepEqual([outcome, error], ["applied", undefined]);
+    }
+    await Promise.all(audits);
+    assert.equal(await balance(), 2);
   });

@@ -47,7 +47,7 @@ export class OutsideWrites implements OutsideWatch {
   readonly #surroundings: Surroundings;
   readonly #watched: Watched;
   /** The messages that a retry would run again. */
-  readonly #messages: readonly string[];
+  #messages: readonly string[];
   /** Describes the first write that has run. */
   #written: string | undefined;
   /** Describes the writes that have no verdict yet. */
@@ -71,8 +71,7 @@ export class OutsideWrites implements OutsideWatch {
     this.#messages = mayRepeat ? [] : items.map((item) => nameOf(context, item));
     if (run.state !== "rolled-back") this.#remember();
     end?.onEnd(() => {
-      if (run.state === "committed")
-        for (const message of this.#messages) this.#watched.uncommitted.delete(message);
+      if (run.state === "committed") this.excuse();
     });
   }
 
@@ -94,6 +93,12 @@ export class OutsideWrites implements OutsideWatch {
   /** Call it when the message is in quarantine. The next attempt is someone's decision. */
   static forget(context: LaneContext, item: Item): void {
     byDriver.get(context.store.driver)?.uncommitted.delete(nameOf(context, item));
+  }
+
+  /** Call it if no retry follows, because the messages are applied or ignored. */
+  excuse(): void {
+    for (const message of this.#messages) this.#watched.uncommitted.delete(message);
+    this.#messages = [];
   }
 
   borrows(pool?: object): void {
