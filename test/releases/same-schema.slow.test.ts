@@ -36,8 +36,10 @@ for (const { commit } of releases)
     const [expected, stepByStep] = [await newCatalog(t), await restored()];
     const since = new Date();
     await previous.migrate(stepByStep.pool);
-    // This column has come since.
-    await stepByStep.pool.query("alter table attempt add predates_window boolean default true");
+    // These columns have come since.
+    await stepByStep.pool.query(
+      "alter table attempt add predates_window boolean default true; alter table waiting add first_failed_at timestamptz",
+    );
     for (const [way, upgrade] of Object.entries(ways)) {
       const database = await restored();
       await upgrade(database);
