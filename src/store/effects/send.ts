@@ -158,8 +158,10 @@ const fingerprintsOf = ({ fingerprint, payload }: NewEffect): string =>
 export function conflictIn(error: unknown): string | undefined {
   if (!hasCode(error, "23505")) return undefined;
   for (const link of causes(error)) {
-    const { detail } = link as { detail?: unknown };
-    const [, digest] = /^effect ([0-9a-f-]{36})$/.exec(typeof detail === "string" ? detail : "") ?? [];
+    // Prisma keeps only the message.
+    const { originalMessage, detail = originalMessage } = link as Record<string, unknown>;
+    const [, digest] =
+      /^(?:The )?effect ([0-9a-f-]{36})\b/.exec(typeof detail === "string" ? detail : "") ?? [];
     if (digest !== undefined) return digest.replaceAll("-", "");
   }
   return undefined;

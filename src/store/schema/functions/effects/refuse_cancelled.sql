@@ -20,7 +20,7 @@ begin
        or exists (select from inbox.cancellation c
                    where c.queue = effect.queue and c.slot = effect.slot and c.position = effect.position and c.pending)
        or exists (select from inbox.attempt a where a.digest = one and a.code = 'cancelled') then
-      raise exception 'An effect has ended unsent.' using errcode = '23505', detail = 'effect ' || one;
+      raise exception 'The effect % was cancelled or discarded, or has expired.', one using errcode = '23505', detail = 'effect ' || one;
     end if;
   end loop;
   return known;
