@@ -169,7 +169,7 @@ test("a call in another transaction is refused if the handler awaits it", async 
     (tx) => outbox.replace(tx, text("a", "second")),
   ];
   for (const call of calls) {
-    const { outcome, error } = await handle("", () => inTransaction(pool, (tx) => call(tx as never)));
+    const { outcome, error } = await handle("", () => inTransaction(pool, call));
     assert.equal(outcome, "rejected");
     assert.match(String(error), /writes outside its transaction: .*outbox-in-handler\.test\.ts:\d+/);
   }
