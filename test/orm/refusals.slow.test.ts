@@ -52,3 +52,15 @@ for (const name of ["Drizzle on pg", "Drizzle on postgres.js", "Knex", "Prisma"]
     await Promise.all(audits);
     assert.equal(await balance(), 2);
   });
+
+test("Knex: such a helper fails no message of a burst, and writes once for each", async (t) => {
+  const { inbox, add, outside, balance } = await testOrm(t, "Knex");
+  const audits: Promise<unknown>[] = [];
+  const handler: MessageHandler = () => (audits.push(add(outside, "a")), sql`select 1`);
+  const results = await Promise.all(
+    Array.from({ length: 16 }, (_, n) => inbox.process(message(`m${n}`), handler)),
+  );
+  await Promise.all(audits);
+  assert.deepEqual(new Set(results.map(({ outcome }) => outcome)), new Set(["applied"]));
+  assert.equal(await balance(), 16);
+});

@@ -55,7 +55,7 @@ for (const name of Object.keys(clients)) {
       await scene.write(id);
     }
     const { fetch } = consumerIn(t, scene, {
-      routes: { events: { webhook: github({ verify: false }), handler } },
+      routes: { events: { webhook: github({ verify: false }), keyless: "parallel", handler } },
     }).route("events");
     await fetch(webhookOf("first"));
     const responses = Promise.all(Array.from({ length: 2 * poolSize }, (_, n) => fetch(webhookOf(`w${n}`))));
@@ -99,7 +99,7 @@ for (const name of ["Drizzle on pg", "Prisma 7"])
       waiting.push(id);
       await vendor.opened;
     }
-    const route = { webhook: github({ verify: false }), handler };
+    const route = { webhook: github({ verify: false }), keyless: "parallel" as const, handler };
     const consumer = consumerIn(t, scene, { routes: { slow: route, other: route } });
     const responses = Array.from({ length: 2 * poolSize }, (_, n) =>
       consumer.route("slow").fetch(webhookOf(`w${n}`)),
@@ -117,7 +117,11 @@ test("with a pool of two, a route whose vendor is slow stops no other route", as
   onTestEnd(t, () => pool.end());
   const vendor = gate();
   let begun = 0;
-  const route = { webhook: github({ verify: false }), handler: () => (begun++, vendor.opened) };
+  const route = {
+    webhook: github({ verify: false }),
+    keyless: "parallel" as const,
+    handler: () => (begun++, vendor.opened),
+  };
   const scene = { pool, schema, orm: joined(drizzle(pool)) } as unknown as Scene;
   const consumer = consumerIn(t, scene, { routes: { slow: route, other: route } });
   const responses = ["slow", "other"].map((name) => consumer.route(name).fetch(webhookOf(name)));
