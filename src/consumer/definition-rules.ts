@@ -125,6 +125,7 @@ export const routeRules: OptionRules<AnyRoute> = {
   ),
   format: anything,
   keyless: anyOf("parallel"),
+  sharesEvents: mustBe("false", (value) => value === false),
   history: anything,
   notSecret: aListOfTexts,
   deadLetters: anything,

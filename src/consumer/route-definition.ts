@@ -138,6 +138,11 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
    */
   readonly ignore?: ((message: Message) => boolean) | undefined;
   /**
+   * `false`: no event needs both this route's handler and that of another route with its producer. Default: two such routes are refused
+   * if their handlers differ, because an event is applied only once.
+   */
+  readonly sharesEvents?: false | undefined;
+  /**
    * Whether `handler` and `ignore` get the plain id, key, type, producer and headers if the producer has encoded them as JSON, as Debezium
    * Server does. Before you change it for a live route, see docs/sources/formats.md. Default: false, with a warning if such a value arrives.
    *

@@ -21,25 +21,21 @@ export function refuseSharedTypes({ routes, protect }: ConsumerDefinition): void
     for (const [other, earlier] of all.slice(0, at)) {
       const type = contestedType(earlier, route);
       if (type === undefined || kindOf(earlier) !== kindOf(route) || areSetApart(earlier, route)) continue;
-      if (shareProducer(earlier, route) && shareTenant(earlier, route))
-        throw refusal([other, earlier], [name, route], type);
+      if (shareProducer(earlier, route) && shareTenant(earlier, route)) throw refusal(other, name, type);
     }
 }
 
 /**
- * Whether the program says that no event needs both routes: by `ignore: () => false`, or by giving each route its own condition.
- * A condition on one route, or the same on both, leaves events that both take, as when it only skips pings.
+ * Whether the program says that no event needs both routes. A condition in `ignore` does not say that if only one route has it, or both
+ * have the same text, as when they only skip pings. A function without a parameter is no condition.
  */
-const areSetApart = ({ ignore: one }: AnyRoute, { ignore: other }: AnyRoute): boolean =>
-  one?.length === 0 || other?.length === 0 || (one !== undefined && other !== undefined && one !== other);
+function areSetApart(...routes: readonly [AnyRoute, AnyRoute]): boolean {
+  if (routes.some(({ sharesEvents, ignore }) => sharesEvents === false || ignore?.length === 0)) return true;
+  const [one, other] = routes.map(({ ignore }) => ignore?.toString());
+  return one !== undefined && other !== undefined && one !== other;
+}
 
-type NamedRoute = readonly [name: string, route: AnyRoute];
-
-function refusal([first, one]: NamedRoute, [second, other]: NamedRoute, type: string): Error {
-  const line =
-    one.ignore && other.ignore
-      ? `give ${second} its own function: ignore: (message) => theSameCondition(message)`
-      : `add this to ${other.ignore ? first : second}: ignore: () => false`;
+function refusal(first: string, second: string, type: string): Error {
   const shown = showValue(type, 256);
   const both =
     "async (message, context) => [await first(message, context), await second(message, context)].flat().filter(Boolean)";
@@ -55,7 +51,7 @@ function refusal([first, one]: NamedRoute, [second, other]: NamedRoute, type: st
         ];
   return invalidOption(
     `The routes ${first} and ${second} have different ${what}, and may get the same event. An event is applied once, so one function would be skipped. ` +
-      `${advice} If no event reaches both routes, or either function may apply it, ${line}.`,
+      `${advice} If no event reaches both routes, or either function may apply it, add this to ${second}: sharesEvents: false.`,
   );
 }
 

@@ -50,7 +50,10 @@ export const noticing = (db: object, tx: HandlerWatch, models = new Map<unknown,
         },
       });
     },
-    apply: (target, _this, args) => (tx.touches(), Reflect.apply(target as () => unknown, undefined, args)),
+    apply: (target, _this, args) => (
+      tx.touches(),
+      Reflect.apply(target as () => unknown, undefined, args) as unknown
+    ),
   });
 
 const isPrismaModel = (value: unknown): value is object =>

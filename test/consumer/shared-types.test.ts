@@ -51,7 +51,7 @@ const refused: Record<string, [Parts, Parts?]> = {
 
 for (const [name, routes] of Object.entries(refused)) {
   test(`refuses two functions for one type with ${name}`, () => {
-    const message = /The routes credits and revenue .* "paid".* ignore: \(\) => false/;
+    const message = /The routes credits and revenue .* "paid".* sharesEvents: false/;
     assert.throws(() => define(...routes), { code: "invalid-option", message });
   });
 }

@@ -60,6 +60,7 @@ const allowed: Record<string, [Changes, Changes]> = {
   "different types": [{ handler: only("sent", first) }, { handler: only("paid") }],
   "different producers": [{}, { format: json("bank") }],
   "different tenants": [{ tenant: "a" }, { tenant: "b" }],
+  "the option sharesEvents": [{ ignore: isPing }, { ignore: isPing, sharesEvents: false }],
   "the option ignore": [{}, { ignore: () => false }],
   "that option beside a condition": [{ ignore: () => false }, { ignore: isPing }],
   "a condition for each": [{ ignore: isPing }, { ignore: (message) => !isPing(message) }],
@@ -70,14 +71,16 @@ const allowed: Record<string, [Changes, Changes]> = {
 };
 
 test("a condition on one route, or the same on both, does not set two routes apart", () => {
-  assert.throws(() => define({ ignore: isPing }, {}), /add this to b: ignore: \(\) => false/);
-  assert.throws(() => define({}, { ignore: isPing }), /add this to a: ignore: \(\) => false/);
-  assert.throws(() => define({ ignore: isPing }, { ignore: isPing }), /give b its own function/);
+  assert.throws(() => define({ ignore: isPing }, {}), /sharesEvents/);
+  assert.throws(() => define({}, { ignore: isPing }), /sharesEvents/);
+  assert.throws(() => define({ ignore: isPing }, { ignore: isPing }), /sharesEvents/);
+  const copy = () => ({ ignore: ({ type }: { type: string | undefined }) => type === "ping" });
+  assert.throws(() => define(copy(), copy()), /sharesEvents/);
 });
 
 for (const [name, routes] of Object.entries(refused))
   test(`two routes of one producer are refused: ${name}`, () => {
-    const message = /^The routes a and b have different .* add this to b: ignore: \(\) => false\.$/;
+    const message = /^The routes a and b have different .* add this to b: sharesEvents: false\.$/;
     assert.throws(() => define(...routes), { code: "invalid-option", message });
   });
 

@@ -90,7 +90,8 @@ function routeOf(materials: Materials, way: Way): Route {
   const routeWith = (parts: Partial<Route>): Route => ({
     handler: handlerOf(application, way),
     // Each route has functions of its own, and any of them may apply an event.
-    ignore: () => false,
+    // 0.13.0, which lacks `alreadyApplied`, takes any `ignore` for that statement.
+    ...("alreadyApplied" in product.core ? { sharesEvents: false } : { ignore: () => false }),
     ...(setup.ignoresCopies && { ignore: (message) => "shape" in (message.json() as object) }),
     ...historyOf(setup),
     ...(setup.decodesJson === true && { decodeJsonValues: true }),
