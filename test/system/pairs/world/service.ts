@@ -14,6 +14,7 @@ import {
   type RouteContext,
   type Source,
 } from "transactional-inbox";
+import * as product from "transactional-inbox";
 import { natsDestination, type DeliveryContext, type Effect } from "transactional-inbox/relay";
 import { throughPlainNats } from "../../plain-nats.ts";
 import { pageHeader, path, posted } from "../lists/ways.ts";
@@ -112,6 +113,9 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
             : (effect: Effect) => receive(world, effect),
           ...(world.has("sent-history", "resend") && { history: "30d" }),
           ...(world.has("idempotency-window") && { retry: { idempotencyWindowMs: 7_200_000 } }),
+          // These timeouts last for four hours, and each may have arrived. Releases without `alreadyApplied` repeat for 23 hours.
+          ...(world.has("few-time-out") &&
+            "alreadyApplied" in product && { retry: { idempotencyWindowMs: 23 * 3_600_000 } }),
         },
         ...(world.has("renewal") && { customers: customerWebhooks(world.journal) }),
       }),
