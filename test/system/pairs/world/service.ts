@@ -113,8 +113,8 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
             : (effect: Effect) => receive(world, effect),
           ...(world.has("sent-history", "resend") && { history: "30d" }),
           ...(world.has("idempotency-window") && { retry: { idempotencyWindowMs: 7_200_000 } }),
-          // These timeouts last for four hours, and each may have arrived. Releases without `alreadyApplied` repeat for 23 hours.
-          ...(world.has("few-time-out") &&
+          // These troubles last for four hours, and a call that throws may have arrived. Releases without `alreadyApplied` repeat for 23 hours.
+          ...(world.has("few-time-out", "rate-limit") &&
             "alreadyApplied" in product && { retry: { idempotencyWindowMs: 23 * 3_600_000 } }),
         },
         ...(world.has("renewal") && { customers: customerWebhooks(world.journal) }),
