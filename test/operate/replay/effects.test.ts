@@ -2,7 +2,13 @@ import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import test from "node:test";
 import { codeOf } from "../../../src/errors.ts";
-import { defineConsumer, sent, type HandlerContext, type MessageHandler } from "../../../src/index.ts";
+import {
+  detached,
+  defineConsumer,
+  sent,
+  type HandlerContext,
+  type MessageHandler,
+} from "../../../src/index.ts";
 import { testOutbox } from "../../support/outbox.ts";
 import { effects, messageOf, payments, testReplay } from "./support.ts";
 
@@ -50,7 +56,7 @@ test("other transactions of the process store their effects during a replay", as
     async handler() {
       const client = await pool.connect();
       await client.query("begin");
-      await own.send(client, { id: "live", destination: "mail", json: {} });
+      await detached(() => own.send(client, { id: "live", destination: "mail", json: {} }));
       await client.query("commit").finally(() => client.release());
     },
   }).finished;
