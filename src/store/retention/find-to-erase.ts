@@ -224,7 +224,10 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
       (await matches(row, () => bodyOf(store, row), match)) ||
       (await quotes(row.note, match)) ||
       (!isEffect && hasDecodedId(id));
+    const wasContaining = of === undefined || found.containing.has(of);
     const isQuoted = await quotes(error, match);
+    // An error that has the whole text is erased, so it does not make its message a skipped one.
+    if (isQuoted && !wasContaining) found.containing.delete(of);
     if (digest !== undefined && held.has(digest)) {
       // The commit deletes the row that waits, but neither an attempt nor an entry of quarantine.
       const waits = owner !== undefined && entry === undefined;

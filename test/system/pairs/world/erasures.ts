@@ -40,16 +40,11 @@ export async function eraseAll(world: World): Promise<void> {
       "each entry happens",
       "the oracle cannot read the history, so it would miss what an erasure leaves",
     );
-  const words = () => [
+  await world.operator.must(
     ...wordsFor(markerOf()),
     "--module",
     moduleFor(world, "consumerFor", world.release.name),
-  ];
-  const { code, output } = await world.operator.run(...words());
-  // Other markers begin with this one, so the search may skip letters. The oracle still reads every table.
-  if (code === 3 && output.includes("Skipped, because"))
-    await world.operator.must(...words(), "--allow-doubts");
-  else if (code !== 0) world.oracle.fail("a command works", `inbox erase exits with ${code}: ${output}`);
+  );
   world.oracle.erased.add(markerOf());
 }
 
