@@ -138,11 +138,11 @@ async function project(t: TestContext, tenants: readonly string[] = []) {
   }
 
   /** Runs a printed command, with its words as a shell reads them. */
-  async function follow(command: string): Promise<void> {
+  async function follow(command: string, expected = 0): Promise<void> {
     const line = command.replace("npx --no-install inbox", String.raw`printf '%s\0'`);
     const words = execFileSync("bash", ["-c", line], { encoding: "utf8" }).split("\0").slice(0, -1);
     const { code, stderr } = await runInbox(words, where);
-    assert.equal(code, 0, `${command}\n${stderr}`);
+    assert.equal(code, expected, `${command}\n${stderr}`);
   }
   return { send, interrupt, findings, follow, bookings };
 }
@@ -164,7 +164,8 @@ for (const [line, signal, tenants] of [
       signal === "SIGKILL" ? /correction "shop#fix" \(was killed/ : /rebuild "view" \(was stopped/,
     );
     assert.doesNotMatch(finding!.commands.join(), /retire|--by/);
-    await follow(finding!.commands[0]!);
+    // The file lacks the later messages, and the rebuild reports that.
+    await follow(finding!.commands[0]!, line.includes("--source") ? 3 : 0);
     const booked = await bookings();
     assert.equal(booked.length, 40 * Math.max(1, tenants.length));
     assert.ok(booked.every((id) => id.startsWith("old")));
