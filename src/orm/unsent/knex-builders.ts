@@ -1,4 +1,5 @@
 // A builder of Knex changes in place, and becomes a write only by a later call. A stand-in would have to wrap every read too.
+import { privateSlot } from "../../util/private-slot.ts";
 import { compilesToWrite, replaceInClass } from "./class-methods.ts";
 import { noteQuery, noteUse, type BuiltQuery } from "./unused-queries.ts";
 
@@ -7,7 +8,7 @@ interface Client {
   raw?(text: string): object;
 }
 
-const queries = new WeakMap<object, BuiltQuery>();
+const queries = privateSlot<BuiltQuery>();
 
 function note(builder: object): void {
   noteUse(queries.get(builder));
@@ -45,12 +46,12 @@ export function followKnex({ client }: { readonly client: Client }): void {
   replaceInClass(
     client,
     ["queryCompiler"],
-    (call, args) => (noteUse(queries.get(args[0] as object)), call(args)),
+    (call, args) => (noteUse(queries.get(Object(args[0]) as object)), call(args)),
   );
   replaceInClass(builder, ["clone"], (call, args, self) => {
     const copy = call(args) as object;
     noteUse(queries.get(self));
-    if (queries.has(self)) note(copy);
+    if (queries.get(self) !== undefined) note(copy);
     return copy;
   });
 }

@@ -1,3 +1,4 @@
+import { privateSlot } from "../../util/private-slot.ts";
 import { isCompleteWrite } from "../../util/sql-text/statement-kind.ts";
 import { noteQuery, noteUse, type BuiltQuery } from "./unused-queries.ts";
 
@@ -11,7 +12,7 @@ interface Lazy {
   readonly parts?: readonly Lazy[];
 }
 
-const queries = new WeakMap<object, BuiltQuery>();
+const queries = privateSlot<BuiltQuery>();
 
 /** Notes a query that has just been made. Its fragments count as used: the whole text decides whether it is a write. */
 export function notePostgresJsQuery<Query extends Lazy>(made: Query, textOf: (query: Query) => string): void {
@@ -29,7 +30,8 @@ export function notePostgresJsQuery<Query extends Lazy>(made: Query, textOf: (qu
 /** A value may be a fragment, or a list that begins with one. In version 4, `join` makes a query whose only value has such a list. */
 function noteFragments(value: unknown): void {
   if (typeof value !== "object" || value === null) return;
-  if (queries.has(value)) return void noteUse(queries.get(value));
+  const query = queries.get(value);
+  if (query !== undefined) return void noteUse(query);
   if (value instanceof Promise) return (value as Partial<Lazy>).args?.forEach(noteFragments);
   const list = Array.isArray(value) ? value : (value as { readonly items?: unknown }).items;
   if (Array.isArray(list) && list[0] instanceof Promise) list.forEach(noteFragments);

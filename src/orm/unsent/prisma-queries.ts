@@ -1,4 +1,5 @@
 import { unlessThrown } from "../../errors.ts";
+import { privateSlot } from "../../util/private-slot.ts";
 import { isCompleteWrite } from "../../util/sql-text/statement-kind.ts";
 import { hasMethods } from "../orm-kind.ts";
 import { wordFor } from "../prisma/prisma-request.ts";
@@ -58,7 +59,10 @@ function rawText(first: unknown): string {
 }
 
 /** The last write with each `where` or `data`. */
-const lastWrites = new WeakMap<object, Spec & { readonly query: BuiltQuery }>();
+type LastWrites = WeakMap<object, Spec & { readonly query: BuiltQuery }>;
+
+/** Each task has its own list, which ends with it. */
+const writesOf = privateSlot<LastWrites>();
 
 /** `account.update(…).transfers()` makes a second promise with the same arguments and a `select`. The first one is never awaited. */
 function noteRelation(promise: unknown): void {
@@ -66,6 +70,8 @@ function noteRelation(promise: unknown): void {
   const spec = query && specOf(promise);
   const key = spec?.args?.where ?? spec?.args?.data;
   if (query === undefined || typeof key !== "object" || key === null) return;
+  const lastWrites: LastWrites = writesOf.get(query.task) ?? new WeakMap();
+  writesOf.set(query.task, lastWrites);
   const last = lastWrites.get(key);
   const isSame =
     last?.model === spec!.model && last?.action === spec!.action && last?.args?.data === spec!.args!.data;

@@ -18,22 +18,19 @@ interface Queries {
   readonly areTraced: boolean;
 }
 
-// The command and a handler's module may load two copies of this package.
-const queriesOf: WeakMap<HandlerRun, Queries> = ((
-  globalThis as Record<symbol, WeakMap<HandlerRun, Queries> | undefined>
-)[Symbol.for("transactional-inbox.built-queries")] ??= new WeakMap());
+/** A run has its queries under this key. The command and a handler's module may load two copies of this package. */
+const queries = Symbol.for("transactional-inbox.built-queries");
 
-const untraced = (): Queries => ({ unused: new Set(), areTraced: false });
+type Run = HandlerRun & { [queries]?: Queries };
 
 /** Notes where a handler builds each of its queries. That takes microseconds each time. Call it before the handler. */
-export const traceQueries = (run: HandlerRun): void =>
-  void queriesOf.set(run, { unused: new Set(), areTraced: true });
+export const traceQueries = (run: Run): void => void (run[queries] = { unused: new Set(), areTraced: true });
 
 /** Notes a query of the running handler. Returns `undefined` outside a handler. */
 export function noteQuery(isUnsentWrite: () => boolean): BuiltQuery | undefined {
   const task = currentTask();
   if (task?.run.state !== "running") return undefined;
-  const { unused, areTraced } = queriesOf.getOrInsertComputed(task.run, untraced);
+  const { unused, areTraced } = ((task.run as Run)[queries] ??= { unused: new Set(), areTraced: false });
   const query = { isUnsentWrite, unused, task, trace: areTraced ? stackTrace() : undefined };
   unused.add(query);
   return query;
@@ -43,7 +40,7 @@ export function noteQuery(isUnsentWrite: () => boolean): BuiltQuery | undefined 
 export const noteUse = (query: BuiltQuery | undefined): boolean => query?.unused.delete(query) === true;
 
 /** Finds a write that a handler has left unused. In a nested transaction that has rolled back, an error may have come before its turn. */
-export function unsentWriteOf(run: HandlerRun): BuiltQuery | undefined {
-  const unused = queriesOf.get(run)?.unused;
-  return unused && [...unused].find(({ task, isUnsentWrite }) => !isUndone(task) && isUnsentWrite());
+export function unsentWriteOf(run: Run): BuiltQuery | undefined {
+  const unused = run[queries]?.unused;
+  return unused?.values().find(({ task, isUnsentWrite }) => !isUndone(task) && isUnsentWrite());
 }

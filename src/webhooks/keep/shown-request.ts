@@ -15,6 +15,7 @@ import {
 } from "../../message/stored-webhook.ts";
 import { byText } from "../../util/by-text.ts";
 import { lazyProperty } from "../../util/lazy-property.ts";
+import { privateSlot } from "../../util/private-slot.ts";
 import { showValue } from "../../util/show-value.ts";
 import { withUsedBody } from "../read/node-request.ts";
 import { isAlwaysNamed } from "./named-parts.ts";
@@ -72,7 +73,7 @@ function hasUrl({ secretParameters, leftOut }: RequestParts, { keepUrl }: KeptPa
   return !needed.some((name) => missing.includes(name.toLowerCase()));
 }
 
-const readers = new WeakMap<object, Reader>();
+const readers = privateSlot<Reader>();
 
 /**
  * Returns the prototype that has the getters for a list of hidden headers. `new Headers(…)` would read an own property even if it is not
@@ -115,8 +116,8 @@ export function withShownHeaders<Data>(message: Message<Data>, listed: KeptParts
   const arrival = state?.arrival;
   const stored = arrival === undefined ? requestIn(message) : undefined;
   if (arrival === undefined && stored === undefined) return message;
-  const { [requestHeader]: _, ...own } = message.headers;
-  const headers: Record<string, string> = own;
+  const headers: Record<string, string> = { ...message.headers };
+  if (requestHeader in headers) Reflect.deleteProperty(headers, requestHeader);
   const lacks = (name: string): boolean => !(name in headers) && !isNamed(name);
   const isNamed = (name: string): boolean =>
     arrival?.named.has(name) ?? (isAlwaysNamed(name) || stored!.headers[name] !== undefined);

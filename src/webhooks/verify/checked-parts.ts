@@ -9,17 +9,30 @@ const notes = Symbol("checked parts");
 
 type Watched = Headers & { readonly [notes]: CheckedParts };
 
-/** All requests share these functions, so watching one makes none. */
-const watchers: PropertyDescriptorMap = Object.fromEntries(
-  (["get", "has", "entries", "keys", "values", "forEach", Symbol.iterator] as const).map((method) => {
+const readMethods = ["get", "has", "entries", "keys", "values", "forEach", Symbol.iterator] as const;
+
+/** For each class of headers, a prototype that notes what is read. Frameworks bring their own classes. */
+const watchers = new WeakMap<Headers, object>();
+
+function watcherOf(prototype: Headers): object {
+  const methods = readMethods.map((method): [string | symbol, PropertyDescriptor] => {
     function value(this: Watched, ...given: unknown[]): unknown {
       if (method === "get" || method === "has") this[notes].headers.push(String(given[0]).toLowerCase());
       else this[notes].hasAllHeaders = true;
-      return Reflect.apply(Reflect.get(Object.getPrototypeOf(this) as Headers, method), this, given);
+      return Reflect.apply(prototype[method], this, given);
     }
     return [method, { value, configurable: true, writable: true }];
-  }),
-);
+  });
+  return Object.create(prototype, Object.fromEntries(methods)) as object;
+}
+
+function watchHeaders(headers: Headers, checked: CheckedParts): void {
+  if (!(notes in headers)) {
+    const prototype = Object.getPrototypeOf(headers) as Headers;
+    Object.setPrototypeOf(headers, watchers.getOrInsertComputed(prototype, watcherOf));
+  }
+  Object.defineProperty(headers, notes, { value: checked, configurable: true });
+}
 
 interface Source {
   readonly request: AnyRequest;
@@ -48,8 +61,7 @@ export function watchedRequest(
     headers,
   );
   const checked: CheckedParts = { headers: [], hasAllHeaders: false, hasUrl: false };
-  Object.defineProperty(headers, notes, { value: checked, configurable: true });
-  Object.defineProperties(headers, watchers);
+  watchHeaders(headers, checked);
   const source = { request, url, checked };
   return { arrived: withRequest(withUrl({ headers, body }, source), source), checked };
 }
