@@ -4,6 +4,7 @@ import { inspect } from "node:util";
 import { InboxError, PermanentError } from "../../errors.ts";
 import { requestStateOf, showsWholeRequest } from "../../inbox/stored-webhooks/request-state.ts";
 import { shownAs } from "../../message/create-message.ts";
+import { setText } from "../../message/formats/header-value.ts";
 import type { Message } from "../../message/message.ts";
 import { cutUrl, loginHeaders, thePath, theUrl, type KeptParts } from "../../message/request-parts.ts";
 import {
@@ -116,26 +117,26 @@ export function withShownHeaders<Data>(message: Message<Data>, listed: KeptParts
   const arrival = state?.arrival;
   const stored = arrival === undefined ? requestIn(message) : undefined;
   if (arrival === undefined && stored === undefined) return message;
-  const headers: Record<string, string> = { ...message.headers };
-  if (requestHeader in headers) Reflect.deleteProperty(headers, requestHeader);
-  const lacks = (name: string): boolean => !(name in headers) && !isNamed(name);
+  const own = message.headers;
+  const lacks = (name: string): boolean => !(name in own) && !isNamed(name);
   const isNamed = (name: string): boolean =>
     arrival?.named.has(name) ?? (isAlwaysNamed(name) || stored!.headers[name] !== undefined);
+  const shown = Object.entries(own).filter(([name]) => name !== requestHeader);
   const hidden: string[] = [];
   if (arrival !== undefined && showsWholeRequest(state!)) {
     // A handler that passes all its headers on must not store a credential.
     for (const [name, value] of arrival.sent.filter(([one]) => lacks(one)))
       if (isChecked(arrival, name)) hidden.push(name);
-      else headers[name] = value;
+      else shown.push([name, value]);
   } else {
     // No message has `authorization`, so a logger may look for it.
     for (const name of stored?.dropped ?? arrival?.sent.map(([one]) => one) ?? [])
       if (lacks(name) && !loginHeaders.includes(name)) hidden.push(name);
   }
-  if (hidden.length > 0) {
-    readers.set(headers, { message, listed });
-    Object.setPrototypeOf(headers, hiding(hidden.join(" ")));
-  }
+  const prototype = hidden.length > 0 ? hiding(hidden.join(" ")) : Object.prototype;
+  const headers = Object.create(prototype) as Record<string, string>;
+  for (const [name, value] of shown) setText(headers, name, value);
+  readers.set(headers, { message, listed });
   return shownAs(message, { headers });
 }
 

@@ -7,7 +7,7 @@ import { ServedRequest, webRequestOf, type AnyRequest } from "../read/served-req
 
 const notes = Symbol("checked parts");
 
-type Watched = Headers & { readonly [notes]: CheckedParts };
+type Watched = Headers & { [notes]: CheckedParts };
 
 const readMethods = ["get", "has", "entries", "keys", "values", "forEach", Symbol.iterator] as const;
 
@@ -31,7 +31,7 @@ function watchHeaders(headers: Headers, checked: CheckedParts): void {
     const prototype = Object.getPrototypeOf(headers) as Headers;
     Object.setPrototypeOf(headers, watchers.getOrInsertComputed(prototype, watcherOf));
   }
-  Object.defineProperty(headers, notes, { value: checked, configurable: true });
+  (headers as Watched)[notes] = checked;
 }
 
 interface Source {

@@ -134,11 +134,7 @@ function flightParts(client: PgClientLike): PgFlightParts | null {
     parserOf: (typeId) => inner.getTypeParser!(typeId, "text"),
     submit: (receiver) => inner.query(receiver),
     isIdle: () => client.readyForQuery === true,
-    // Tracers do not agree on a mark. These words are in pg's own function.
-    isTraced: () =>
-      !Function.prototype.toString
-        .call(unwatched(Reflect.get(inner, "query")))
-        .includes("null or undefined query"),
+    isTraced: () => wrappers.getOrInsertComputed(Reflect.get(inner, "query"), isWrapper),
     receiverPrototype: inner.pipeline === true ? Query.prototype : null,
   };
 }
@@ -184,6 +180,13 @@ interface GreetingRow {
   readonly locks: string;
   readonly database: string;
 }
+
+/** Whether each `query` function is a tracer's. Every statement asks. */
+const wrappers = new WeakMap<object, boolean>();
+
+/** Tracers do not agree on a mark. These words are in pg's own function. */
+const isWrapper = (query: object): boolean =>
+  !Function.prototype.toString.call(unwatched(query)).includes("null or undefined query");
 
 const sessions = new WeakMap<PgClientLike, Session>();
 
