@@ -18,8 +18,9 @@ const answerTimeoutMs = 120_000;
 export async function startProgram<Request extends Serializable>(
   file: string,
   job: { readonly name: string },
+  execArgv: string[] = [],
 ): Promise<RunningProgram<Request>> {
-  const child = fork(await bundle(file), [JSON.stringify(job)], { execArgv: [] });
+  const child = fork(await bundle(file), [JSON.stringify(job)], { execArgv });
   const exited = once(child, "exit");
 
   async function answer<Answer>(): Promise<Answer> {

@@ -21,10 +21,13 @@ async function bundlePrismaClient(): Promise<string> {
   return pathToFileURL(await bundle(file)).href;
 }
 
+/** A side rests during the turns of the others. V8 would sometimes shrink its heap for that, which costs it a fifth of its rate. */
+const neverIdle = ["--no-memory-reducer"];
+
 /** Starts a side's program. Calls reject if the process ends or hangs. */
 export async function startReplica(job: Job): Promise<Replica> {
   const file = join(import.meta.dirname, "../sides", `${job.program}.ts`);
   const given: Job = { ...job, prismaClient: job.orm === "Prisma" ? await bundlePrismaClient() : undefined };
-  const { pid, port, ask, stop } = await startProgram<Request>(file, given);
+  const { pid, port, ask, stop } = await startProgram<Request>(file, given, neverIdle);
   return { pid, port, take: (turn) => ask<number[]>(turn), usage: () => ask<Usage>("usage"), stop };
 }
