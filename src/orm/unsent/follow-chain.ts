@@ -24,22 +24,31 @@ export function followChain(builder: unknown, chain: Chain): unknown {
   // A proxy cannot replace the methods of a frozen object.
   if (queryOf(builder) !== undefined || Object.isFrozen(builder)) return builder;
   const query = noteQuery(() => chain.isWrite(builder as never));
-  if (query === undefined) return builder;
-  const standIn: object = new Proxy(builder, {
-    get(_builder, name): unknown {
-      if (name === queryKey) return query;
-      if (name === chain.runsAfter) noteUse(query);
-      const value: unknown = Reflect.get(builder, name);
-      if (typeof value !== "function" || name === "constructor") return value;
-      return (...args: unknown[]): unknown => {
-        // First, because the handler may catch an error of this call.
-        const wasUnused = noteUse(query);
-        const result: unknown = Reflect.apply(value, builder, args);
-        if (result !== builder) return followChain(result, chain);
-        if (wasUnused) query.unused.add(query);
-        return standIn;
-      };
-    },
-  });
-  return standIn;
+  return query === undefined ? builder : new Proxy(builder, new Follower(query, chain));
+}
+
+class Follower implements ProxyHandler<object> {
+  readonly #query: BuiltQuery;
+  readonly #chain: Chain;
+
+  constructor(query: BuiltQuery, chain: Chain) {
+    this.#query = query;
+    this.#chain = chain;
+  }
+
+  get(builder: object, name: string | symbol, standIn: object): unknown {
+    const query = this.#query;
+    if (name === queryKey) return query;
+    if (name === this.#chain.runsAfter) noteUse(query);
+    const value: unknown = (builder as Record<string | symbol, unknown>)[name];
+    if (typeof value !== "function" || name === "constructor") return value;
+    return (...args: unknown[]): unknown => {
+      // First, because the handler may catch an error of this call.
+      const wasUnused = noteUse(query);
+      const result: unknown = Reflect.apply(value, builder, args);
+      if (result !== builder) return followChain(result, this.#chain);
+      if (wasUnused) query.unused.add(query);
+      return standIn;
+    };
+  }
 }

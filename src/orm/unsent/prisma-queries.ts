@@ -21,7 +21,7 @@ const specOf = (promise: unknown): Spec | undefined =>
 const runsAfter = Symbol.toStringTag;
 
 const modelWrite: Chain = {
-  isBuilder: (result) => wordFor(String(specOf(result)?.action)) === "update",
+  isBuilder: (result) => specOf(result) !== undefined && wordFor(String(specOf(result)!.action)) === "update",
   isWrite: () => true,
   runsAfter,
 };

@@ -70,6 +70,7 @@ function withHeaders<One extends Received>(one: One, headers: Message["headers"]
 
 /** Cuts down the delivery that quarantine keeps, to read it again, for a message that cannot be read or for many conflicts. */
 export function cutDelivery(delivery: RawDelivery, all: readonly Received[], arrival: Arrival): void {
+  if (!all.some((one) => isRejected(one) || wholeDeliveryOf(one) !== undefined)) return;
   const wholes = new Set(all.flatMap((one) => (isRejected(one) ? [] : (wholeDeliveryOf(one) ?? []))));
   const rejected = all.find(isRejected);
   const cut = (one: RejectedMessage): Message["headers"] =>
