@@ -22,6 +22,7 @@ const byOrg = formats.json({ ...ofBank, tenantFrom: { path: "/org" } });
 const route = (format, tenant) => ({
   format,
   tenant,
+  sharesEvents: false,
   webhook: { keepFailed: true, verify: false },
   validate: z.object({ cents: z.int() }),
   handler: ({ tenant, id, key, type, time, data }) =>

@@ -17,6 +17,7 @@ const ids = (name: string, count: number): string[] =>
   Array.from({ length: count }, (_, i) => `${name}-${i}`);
 const anHour = again("429", { fault: "destination", pauseMs: 3_600_000 });
 const decider = { by: "ann", why: "it is back" };
+const hourly = { delayMs: 3_600_000, maxDelayMs: 3_600_000, idempotencyWindowMs: 23 * 3_600_000 };
 
 // After two seconds without an answer, a process goes on without what is stored. These tests need the answer, however busy the machine is.
 lengthenTimers(mock, 2_000);
@@ -49,7 +50,7 @@ for (const recipientOf of [undefined, () => "https://customer.example/secret"]) 
     const place = await testOutbox(t);
     const admin = createAdmin({ store: place.store });
     let isDown = true;
-    const retry = { maxAttempts: 6, delayMs: 3_600_000, maxDelayMs: 3_600_000 };
+    const retry = { maxAttempts: 6, ...hourly };
     const there = answering(({ id }) => (isDown || id === "bad" ? again("500") : sent()), {
       recipientOf,
       retry,
@@ -165,7 +166,7 @@ test("retryNow ends the pause in a running relay, and hurries only the effects t
 test("an effect that is forbidden while other calls succeed goes to quarantine", async (t) => {
   const place = await testOutbox(t);
   const admin = createAdmin({ store: place.store });
-  const retry = { maxAttempts: 2, delayMs: 3_600_000, maxDelayMs: 3_600_000 };
+  const retry = { maxAttempts: 2, ...hourly };
   const there = answering(({ id }) => (id === "bad" ? again("403", { fault: "destination" }) : sent()), {
     retry,
   });
