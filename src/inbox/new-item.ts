@@ -1,3 +1,4 @@
+import { withCopyMark } from "../message/copies.ts";
 import { notesOf, withKey } from "../message/create-message.ts";
 import type { Message } from "../message/message.ts";
 import { createItem, type Item, type ItemOrigin } from "./item.ts";
@@ -20,7 +21,8 @@ export function newItem({ identify, settings }: LaneContext, message: Message, o
   const warning = notesOf(message)?.warning;
   if (warning !== undefined) log.warnOnce(warning);
   const claim = identify(message, origin.delivery?.brokerTime);
-  message = withStandInKey(settings, message, origin.delivery ?? (origin.isToStore ? "stored" : "call"));
+  const way = origin.delivery ?? (origin.isToStore ? "stored" : "call");
+  message = withCopyMark(withStandInKey(settings, message, way), message);
   if (protect.kind === "ids" || protect.kind === "offsets") return createItem(message, claim, origin);
   // `late` protects from ids that were deleted. Here, nothing depends on them.
   return createItem(keyed(protect, message), { ...claim, sentAt: undefined }, origin);

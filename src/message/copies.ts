@@ -9,3 +9,10 @@ export const noteCopy = (message: Message, whole: RejectedMessage): void =>
 
 /** The delivery to store instead of this message if it is a conflict, or `undefined` to store the message itself. */
 export const wholeDeliveryOf = (message: Message): RejectedMessage | undefined => deliveries.get(message);
+
+/** Returns `changed`, which was made from `original`, with the mark of `noteCopy` if `original` has it. */
+export function withCopyMark(changed: Message, original: Message): Message {
+  const whole = changed === original ? undefined : deliveries.get(original);
+  if (whole !== undefined) noteCopy(changed, whole);
+  return changed;
+}

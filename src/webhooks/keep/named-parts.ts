@@ -1,5 +1,5 @@
 // Any part of a request may be a credential, and its name does not tell. So only the parts that someone has named are stored.
-import { noteCopy, wholeDeliveryOf } from "../../message/copies.ts";
+import { wholeDeliveryOf, withCopyMark } from "../../message/copies.ts";
 import { changeMessage } from "../../message/create-message.ts";
 import type { Format, RawDelivery } from "../../message/formats/format.ts";
 import { headerTexts, setText } from "../../message/formats/header-value.ts";
@@ -62,10 +62,7 @@ export const withStoredRequest = <One extends Received>(one: One, arrival: Arriv
 
 function withHeaders<One extends Received>(one: One, headers: Message["headers"]): One {
   if (isRejected(one)) return { ...one, headers };
-  const changed = changeMessage(one, { headers });
-  const whole = wholeDeliveryOf(one);
-  if (whole !== undefined) noteCopy(changed as Message, whole);
-  return changed as One;
+  return withCopyMark(changeMessage(one, { headers }) as Message, one) as One;
 }
 
 /** Cuts down the delivery that quarantine keeps, to read it again, for a message that cannot be read or for many conflicts. */
