@@ -37,7 +37,7 @@ export async function vendorShop(
     webhook: senders.repeats({ secret: "s" }),
     handler: async ({ id }: Message) =>
       (await state.trouble?.(id)) ?? sql`insert into public.booking (entry) values (${name + id})`,
-    ignore: () => false,
+    sharesEvents: false as const,
     ...route,
   });
   function replica() {

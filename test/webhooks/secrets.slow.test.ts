@@ -116,11 +116,7 @@ test("the entry for a flood of conflicts has no token", async (t) => {
 test("a request with an Idempotency-Key stores no token, and another token is another request", async (t) => {
   const webhook = { principal: () => ({ producer: "p" }), keepFailed: undefined };
   const handler = ({ id }: Message) => (id === "rejected" ? quarantine("no") : undefined);
-  const { status, pool, consumer } = await hook(
-    t,
-    { format: "idempotency-key", handler, ignore: undefined },
-    webhook,
-  );
+  const { status, pool, consumer } = await hook(t, { format: "idempotency-key", handler }, webhook);
   const keyed = (key: string) => ({ "idempotency-key": `"${key}"` });
   const other = new Request("http://localhost/in?key=other", {
     method: "POST",
@@ -321,7 +317,6 @@ test("a request with an Idempotency-Key misses no header unnoticed after an oper
   let calls = 0;
   const route = {
     format: "idempotency-key" as const,
-    ignore: undefined,
     ...booking((message, request) =>
       calls++ === 0 ? assert.fail(new PermanentError("no")) : ofRequest(message, request),
     ),
