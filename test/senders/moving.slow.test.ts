@@ -74,19 +74,19 @@ test("a route of 0.5.0 that moves to its sender applies nothing twice", async (t
   const caseOf = (name: string): Case => cases[name as keyof typeof cases];
   await reinstall(pool, released);
   for (const [name, format] of Object.entries(formerly)) {
-    const routes = { hook: { webhook: { verify: false, storeAfterMs }, format, handler } } as const;
+    const routes = { [name]: { webhook: { verify: false, storeAfterMs }, format, handler } } as const;
     const older = closing(released.defineConsumer({ ...options, routes }));
-    assert.ok((await older.route("hook").fetch(genuine(caseOf(name), 1))).ok, name);
+    assert.ok((await older.route(name).fetch(genuine(caseOf(name), 1))).ok, name);
     assert.equal((await bookings()).at(-1), caseOf(name).first);
     await older.close();
   }
   await current.migrate(pool);
   for (const name of Object.keys(formerly)) {
     const one = caseOf(name);
-    const routes = { hook: { webhook: one.make({ secret: one.secret, storeAfterMs }), handler } };
+    const routes = { [name]: { webhook: one.make({ secret: one.secret, storeAfterMs }), handler } };
     const newer = closing(current.defineConsumer({ ...options, routes }));
     const before = (await bookings()).length;
-    for (const event of [1, 2]) assert.ok((await newer.route("hook").fetch(genuine(one, event))).ok, name);
+    for (const event of [1, 2]) assert.ok((await newer.route(name).fetch(genuine(one, event))).ok, name);
     assert.deepEqual([(await bookings()).length - before, await admin.countQuarantine()], [1, 0], name);
     await newer.close();
   }
