@@ -3,7 +3,6 @@ import { hash } from "node:crypto";
 import { InboxError } from "../../errors.ts";
 import { isFixed } from "../../message/formats/identified-by.ts";
 import { property } from "../../message/property.ts";
-import type { Log } from "../../observe/log.ts";
 import { noJit, type Connection } from "../../store/connection.ts";
 import type { UseCheck } from "../../store/guard-store.ts";
 import {
@@ -33,17 +32,17 @@ interface Compared extends IdentifiedRoute {
 /** An identity whose ids are looked for, except those of the producer `otherThan`. */
 type Old = RouteIdentity & { readonly otherThan?: string | undefined };
 
-/** Makes the check of a consumer's routes. It rejects with `identity-changed`, and otherwise records what is new. */
+/** Makes the check of a consumer's routes. It rejects with `identity-changed` or `rights-missing`, and otherwise records what is new. */
 export const compareIdentities =
-  (definition: ConsumerDefinition, log: Log): UseCheck =>
+  (definition: ConsumerDefinition): UseCheck =>
   async (connection, isOwn) => {
     const { name: consumer, schema } = definition;
-    const { mayRead, mayRecord, seesRoutes } = await identityRights(connection);
-    if (!mayRead || !mayRecord)
-      log.warnOnce(
-        `Consumer ${showValue(consumer)} may not notice if a route's producer or id changes. Grant its role select, insert and update on the table route_identity.`,
+    const { mayRead, mayRecord, seesRoutes, grant } = await identityRights(connection);
+    if (!mayRead || (isOwn && !mayRecord))
+      throw new InboxError(
+        "rights-missing",
+        `Consumer ${showValue(consumer)} lacks privileges on the table route_identity, so it would not notice if a route's producer or id changes. Run as the role that owns the tables: ${grant};`,
       );
-    if (!mayRead) return;
     const rows = await readIdentities(connection, consumer);
     const routes = routesOf(definition, rows);
     // With many schemas, the ids are elsewhere.
@@ -68,7 +67,7 @@ export const compareIdentities =
       news.push(...lacking.map((name) => ({ name, identity, former })));
     }
     // A caller may roll back, and its transaction would hold these rows. The first connection of our own records them.
-    if (news.length === 0 || !isOwn || !mayRecord) return;
+    if (news.length === 0 || !isOwn) return;
     await Promise.all([
       connection.rows("begin isolation level read committed"),
       connection.rows(noJit),

@@ -16,13 +16,16 @@ export interface IdentityRights {
   readonly mayRecord: boolean;
   /** Whether it may read `route_tally`. */
   readonly seesRoutes: boolean;
+  /** The statement that lets it read and record identities. */
+  readonly grant: string;
 }
 
 const rightsSql = `
 select has_table_privilege('inbox.route_identity'::regclass, 'select') as "mayRead",
        has_table_privilege('inbox.route_identity'::regclass, 'insert')
        and has_table_privilege('inbox.route_identity'::regclass, 'update') as "mayRecord",
-       has_table_privilege('inbox.route_tally'::regclass, 'select') as "seesRoutes"`;
+       has_table_privilege('inbox.route_tally'::regclass, 'select') as "seesRoutes",
+       'grant select, insert, update on inbox.route_identity to ' || quote_ident(current_user) as "grant"`;
 
 /** Asks for the rights of the connection's role. */
 export const identityRights = async (connection: Connection): Promise<IdentityRights> =>
