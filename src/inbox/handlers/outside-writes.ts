@@ -121,7 +121,7 @@ export class OutsideWrites implements OutsideWatch {
     if (this.#watched.database.isKnownOther(sender)) return false;
     // A timer may outlive its handler for ever. After its first write, there is nothing more to learn.
     if (this.#written !== undefined && this.#run.state !== "running" && !this.#hasRefusedBranch) return false;
-    if (writes(text)) return true;
+    if (changesData(text)) return true;
     this.#hasBegun ||= /^(?:begin|start transaction)\b/i.test(text);
     // A transaction that locks a row is about to change it, and may wait for the handler's own lock.
     return this.#usesOrm && (mayWrite(text) || (this.#hasBegun && /\bfor (?:no key )?update\b/i.test(text)));
@@ -130,7 +130,7 @@ export class OutsideWrites implements OutsideWatch {
   async judge(statement: OutsideStatement): Promise<void> {
     const traces = [statement.trace, stackTrace()];
     const describe = (): string => describeWrite(statement.text, traces);
-    const isCertain = writes(statement.text);
+    const isCertain = changesData(statement.text);
     // A callback hides who waits for it. But an ORM that calls pg in that way waits itself, so its own callers count.
     const { answer, sender } = statement;
     const callersCount = answer === "cursor" || (answer === "callback" && !isCalledByUser(traces[1]));
@@ -222,11 +222,7 @@ export class WroteOutside extends InboxError {
   }
 }
 
-/** The outbox writes by calling these functions. */
-const writes = (text: string): boolean =>
-  changesData(text) || /\.(?:refuse_cancelled|cancel_by|replace_effect)\(/.test(text);
-
-/** Any other function may write, too. That suspicion only counts for a handler that has used its consumer's ORM in place of `db`. */
+/** A function may write, too. That suspicion only counts for a handler that has used its consumer's ORM in place of `db`. */
 const mayWrite = (text: string): boolean =>
   /^\s*(?:select|with|create|alter|drop)\b/i.test(text) && !onlyReads(text);
 

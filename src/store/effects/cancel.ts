@@ -1,5 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import { showValue } from "../../util/show-value.ts";
+import { writeMark } from "../../util/sql-text/statement-kind.ts";
 import { bodyArray } from "../array.ts";
 import type { StoreFacts } from "../connection.ts";
 import { safeText } from "../safe-text.ts";
@@ -40,14 +41,14 @@ export interface ChangeIn {
 }
 
 /** By primary keys and attempt_digest. */
-const cancelSql =
-  "select inbox.cancel_by($1::text, $2::text, $3::text::uuid, $4::text, $5::text, $6::text::boolean) as answer";
+const cancelSql = `
+select inbox.cancel_by($1::text, $2::text, $3::text::uuid, $4::text, $5::text, $6::text::boolean) as answer ${writeMark}`;
 
 /** The same. */
 const replaceSql = `
 select inbox.replace_effect($1::text, $2::text, $3::text::uuid, $4::text, $5::text, $6::text, $7::text, $8::text,
                             ($9::text::bytea[])[1], $10::text, decode($11::text, 'hex'), $12::text::bigint, $13::text::bigint,
-                            $14::text::uuid, $15::text::uuid) as answer`;
+                            $14::text::uuid, $15::text::uuid) as answer ${writeMark}`;
 
 const cancelAnswers = ["cancelled", "already-sent", "may-have-been-sent", "unknown"] as const;
 

@@ -1,6 +1,7 @@
 import { causes, hasCode } from "../../errors.ts";
 import { computeFingerprint } from "../../message/fingerprint.ts";
 import { roundedForms } from "../../message/large-integers.ts";
+import { writeMark } from "../../util/sql-text/statement-kind.ts";
 import {
   bodyArray,
   byteaArray,
@@ -24,7 +25,7 @@ import { noteRequests } from "./requests.ts";
 const sending = stated(
   "new",
   3,
-  `
+  `${writeMark}
        inbox.refuse_cancelled(
        inbox.send($1::text, $2::text::text[], $3::text::uuid[], $4::text::text[], $5::text::text[], $6::text::text[],
                   $7::text::text[], $8::text::text[], $9::text::text[], $10::text::text[], $11::text::bytea[],
@@ -36,7 +37,7 @@ const sending = stated(
 const sendingOne = stated(
   "new",
   3,
-  `
+  `${writeMark}
        inbox.refuse_cancelled(
        inbox.send_one($1::text, $2::text, $3::text::uuid, $4::text, $5::text, $6::text, $7::text, $8::text, $9::text, $10::text,
                       ($11::text::bytea[])[1], $12::text, decode($13::text, 'hex'), $14::text::bigint, $15::text::bigint,

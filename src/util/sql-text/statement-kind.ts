@@ -3,8 +3,12 @@ import { sqlStatements, type Token } from "./lexer.ts";
 const change = /^(?:insert|update|delete|merge|truncate|call|do)$/;
 const rowChange = /^(?:insert|update|delete|merge)$/;
 
-/** Whether a text visibly changes data. What a function does inside a SELECT cannot be seen. */
+/** A comment by which one of the inbox's own SELECT statements states that its function changes data. */
+export const writeMark = "/* changes data */";
+
+/** Whether a text visibly changes data. What a function does inside a SELECT cannot be seen, unless the text has `writeMark`. */
 export const changesData = (text: string): boolean =>
+  text.includes(writeMark) ||
   sqlStatements(text).some((tokens) =>
     tokens.some(({ key }, at) =>
       at === 0
