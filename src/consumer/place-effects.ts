@@ -1,5 +1,5 @@
 import { InboxError } from "../errors.ts";
-import { asRequestedBefore, refusingCancelled } from "../inbox/handlers/effect-relatives.ts";
+import { asRequestedBefore, failingIfEndedUnsent } from "../inbox/handlers/effect-relatives.ts";
 import type { Requester } from "../inbox/handlers/former-names.ts";
 import type { RunningHandler } from "../inbox/handlers/running-handler.ts";
 import { showValue } from "../util/show-value.ts";
@@ -68,7 +68,7 @@ export function placeEffects(definition: ConsumerDefinition): PlaceEffects {
       const known = await asRequestedBefore(own, { query }, requested);
       // Outside a handler, the caller may be retrying, and learns from `fresh` that nothing was added. A correction may repeat its original.
       const refuses = handler !== undefined && knownEffectWatch.getStore() === undefined;
-      const effects = refuses ? known.map((effect) => refusingCancelled(name, effect)) : known;
+      const effects = refuses ? known.map((effect) => failingIfEndedUnsent(name, effect)) : known;
       placed.push({ store: own.store, given, effects });
     }
     return placed;

@@ -6,7 +6,7 @@ import { BuiltStatement, type QueryResult } from "../../store/statement.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { descentOf } from "../../message/descent.ts";
-import { asSentBefore, refusingCancelled } from "./effect-relatives.ts";
+import { asSentBefore, failingIfEndedUnsent } from "./effect-relatives.ts";
 import type { SentStatement, Stage } from "./run-handlers.ts";
 
 /** Stores all effects that the handlers of a transaction asked for. The answers are not waited for. */
@@ -26,7 +26,7 @@ export async function sendEffects(
   };
   const requested = own.map((effect) => ({ effect, item: itemOf(effect) }));
   const single = (await asSentBefore(context, tx, requested)).map((effect, at) =>
-    effects.cancelled.has(own[at]!.digest) ? effect : refusingCancelled(context.name.consumer, effect),
+    effects.cancelled.has(own[at]!.digest) ? effect : failingIfEndedUnsent(context.name.consumer, effect),
   );
   const { onKnown } = context.settings.outbox;
   if (onKnown !== undefined)

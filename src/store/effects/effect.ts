@@ -29,7 +29,7 @@ export interface NewEffect extends AskedEffect {
   /** The first 16 bytes of the SHA-256 of the payload, in hex digits; `""` for none. */
   readonly fingerprint: string;
   /** Whether storing it fails, as for a conflict, if its id was cancelled or discarded, or has expired. */
-  readonly refusesCancelled?: boolean | undefined;
+  readonly failsIfEndedUnsent?: boolean | undefined;
 }
 
 /** An effect's delay as the SQL functions take it: with a minus sign if it may be passed. */

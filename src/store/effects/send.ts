@@ -99,7 +99,7 @@ export async function sendStatement(
   effects: readonly NewEffect[],
   strict: boolean,
 ): Promise<Statement> {
-  const notCancelled = hexArray(effects.filter((one) => one.refusesCancelled).map(({ digest }) => digest));
+  const checked = hexArray(effects.filter((one) => one.failsIfEndedUnsent).map(({ digest }) => digest));
   if (effects.length === 1) {
     const effect = effects[0]!;
     const { digest, tenant, producer, id, key, type, time, lifetimeMs } = effect;
@@ -118,7 +118,7 @@ export async function sendStatement(
       delay,
       lifetime,
       strict,
-      notCancelled,
+      checked,
     ];
     return { text: inSchema(sendingOne.sql, schema), values: values.map((value) => value ?? null) };
   }
@@ -146,7 +146,7 @@ export async function sendStatement(
       nullableNumberArray(effects.map(signedDelay)),
       nullableNumberArray(effects.map(({ lifetimeMs }) => lifetimeMs)),
       strict,
-      notCancelled,
+      checked,
     ],
   };
 }

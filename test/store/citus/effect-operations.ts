@@ -114,7 +114,7 @@ export const effectOperations: Operations = {
   "request a cancelled effect in a handler": async ({ store, pool, inTransaction }) => {
     const outbox = testOutbox({ store, producer: "orders" });
     const reminder = effect("r", { destination: "withdrawn" });
-    const again = { ...checkEffect("orders", reminder, undefined), refusesCancelled: true };
+    const again = { ...checkEffect("orders", reminder, undefined), failsIfEndedUnsent: true };
     const sendAgain = () =>
       transactionOf(pool, (tx) =>
         sendEffects({ store, tx: userTransaction(tx), proof: undefined }, [again]),

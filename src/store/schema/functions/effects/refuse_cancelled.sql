@@ -1,5 +1,5 @@
 -- Passes on the result of send, or fails as send does if one of these effects will never be sent: it is cancelled or discarded, or has
--- expired. It does not run if all effects were new.
+-- expired. It does not run if all effects were new. It has this narrower name because the previous release calls it.
 create or replace function inbox.refuse_cancelled(known text, digests uuid[])
 returns text
 language plpgsql strict
