@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { hash, randomUUID } from "node:crypto";
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
@@ -26,6 +26,10 @@ export function releasedPackage(commit: Released): string {
   }
   return folder;
 }
+
+/** Returns the version of the working tree or the release in this folder. */
+export const versionIn = (folder: string): string =>
+  (JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as { readonly version: string }).version;
 
 /** Builds these files of a release into one module, and returns its path. They are relative to the repository. */
 export async function buildReleased(commit: Released, files: readonly string[]): Promise<string> {

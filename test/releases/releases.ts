@@ -42,6 +42,10 @@ export type Released = (typeof releases)[number]["commit"];
 /** The commit of the newest release. Only its processes may run beside those of the working tree. */
 export const lastRelease = rollingReleases.at(-1)!.commit;
 
+/** Whether a version is `since`, or a later one. */
+export const isAtLeast = (version: string, since: string): boolean =>
+  version.localeCompare(since, "en", { numeric: true }) >= 0;
+
 const commits: readonly Released[] = releases.map(({ commit }) => commit);
 
 /** Returns the commits of the releases from `first` to `last`, oldest first. It includes both. */

@@ -1,4 +1,5 @@
 // Derives the cases from the two lists.
+import { isAtLeast } from "../../releases/releases.ts";
 import { seededRandom, type Random } from "../../../examples/demo/random.ts";
 import { outages, type Entry } from "./lists/entry.ts";
 import { events, type EventName } from "./lists/events.ts";
@@ -108,9 +109,7 @@ export function caseWith(given: readonly Name[]): Case {
 
 /** Returns the case without the features that this version of the product lacks. */
 export const caseForVersion = (one: Case, version: string): Case =>
-  caseWith(
-    one.filter((name) => version.localeCompare(entries[name].since ?? "0", "en", { numeric: true }) >= 0),
-  );
+  caseWith(one.filter((name) => isAtLeast(version, entries[name].since ?? "0")));
 
 /** What many services have or meet. All other entries are rare. */
 const common: readonly Name[] = [

@@ -1,11 +1,10 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
 import { forNode } from "../../../scripts/bundle.ts";
-import { releasedPackage } from "../../releases/build-release.ts";
+import { releasedPackage, versionIn } from "../../releases/build-release.ts";
 import type { Released } from "../../releases/restore-dump.ts";
 import { caseForVersion, type Case } from "./cases.ts";
 import type { Played } from "./play.ts";
@@ -35,7 +34,7 @@ export async function openStage(
   processes: number,
 ): Promise<Stage> {
   const root = release ? releasedPackage(release) : join(import.meta.dirname, "../../..");
-  const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
+  const version = versionIn(root);
   const template = `pairs_${release ?? "tree"}`;
   const bundle = join(directory, `${template}.mjs`);
   await build({
@@ -77,7 +76,7 @@ export async function openStage(
   return {
     play(one) {
       const names = release ? caseForVersion(one, version) : one;
-      const job: Job = { id: `${template}_case_${++count}`, names, server, template, bundle };
+      const job: Job = { id: `${template}_case_${++count}`, names, version, server, template, bundle };
       const child = children.reduce((one, other) => (loadOf(other) < loadOf(one) ? other : one));
       child.send(job);
       return new Promise<Played>((resolve, reject) => open.set(job.id, { child, resolve, reject })).finally(

@@ -122,6 +122,8 @@ export interface OwnTransaction {
 export interface Start {
   readonly setup: Setup;
   readonly program: string;
+  /** The version of the product in that program. */
+  readonly version: string;
   readonly databaseUrl: string;
   readonly brokerUrl: string;
   readonly destinationUrl: string;

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type BuildOptions, type Plugin } from "esbuild";
 import { forNode } from "../../../scripts/bundle.ts";
-import { releasedPackage } from "../../releases/build-release.ts";
+import { releasedPackage, versionIn } from "../../releases/build-release.ts";
 import type * as product from "./product.ts";
 import type { ReleaseName } from "./release-names.ts";
 
@@ -12,6 +12,7 @@ export type Product = typeof product;
 /** A built release. */
 export interface Release {
   readonly name: ReleaseName;
+  readonly version: string;
   /** For the operator. */
   readonly product: Product;
   /** The service with this release, for service/launch.mjs. */
@@ -68,6 +69,7 @@ export async function buildRelease(name: ReleaseName, directory: string): Promis
   }
   return {
     name,
+    version: versionIn(root),
     program,
     command: () => (command ??= buildCommand()),
     product: (await import(pathToFileURL(library).href)) as Product,

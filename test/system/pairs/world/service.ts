@@ -14,8 +14,8 @@ import {
   type RouteContext,
   type Source,
 } from "transactional-inbox";
-import * as product from "transactional-inbox";
 import { natsDestination, type DeliveryContext, type Effect } from "transactional-inbox/relay";
+import { isAtLeast } from "../../../releases/releases.ts";
 import { throughPlainNats } from "../../plain-nats.ts";
 import { pageHeader, path, posted } from "../lists/ways.ts";
 import { customerWebhooks } from "./customer.ts";
@@ -113,9 +113,9 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
             : (effect: Effect) => receive(world, effect),
           ...(world.has("sent-history", "resend") && { history: "30d" }),
           ...(world.has("idempotency-window") && { retry: { idempotencyWindowMs: 7_200_000 } }),
-          // These troubles last for four hours, and a call that throws may have arrived. Releases without `alreadyApplied` repeat for 23 hours.
+          // These troubles last for four hours, and a call that throws may have arrived. Earlier releases always repeat for 23 hours.
           ...(world.has("few-time-out", "rate-limit") &&
-            "alreadyApplied" in product && { retry: { idempotencyWindowMs: 23 * 3_600_000 } }),
+            isAtLeast(world.job.version, "0.14.0") && { retry: { idempotencyWindowMs: 23 * 3_600_000 } }),
         },
         ...(world.has("renewal") && { customers: customerWebhooks(world.journal) }),
       }),

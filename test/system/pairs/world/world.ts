@@ -18,6 +18,8 @@ export interface Job {
   /** Also the name of its database. */
   readonly id: string;
   readonly names: Case;
+  /** The version of the product. */
+  readonly version: string;
   readonly server: string;
   readonly template: string;
   /** The built player. The modules of the commands are written beside it. */

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import type { Consumer, ConsumerDefinition, Run } from "transactional-inbox";
 import { tuning } from "../../../../src/util/tuning.ts";
+import { isAtLeast } from "../../../releases/releases.ts";
 import { consumer as name, routeName, timing, type Start } from "../protocol.ts";
 import type { Way } from "../setup.ts";
 import { encryptionOf, handlerOf, historyOf, schemasOf, type Application } from "./application.ts";
@@ -90,8 +91,8 @@ function routeOf(materials: Materials, way: Way): Route {
   const routeWith = (parts: Partial<Route>): Route => ({
     handler: handlerOf(application, way),
     // Each route has functions of its own, and any of them may apply an event.
-    // 0.13.0, which lacks `alreadyApplied`, takes any `ignore` for that statement.
-    ...("alreadyApplied" in product.core ? { sharesEvents: false } : { ignore: () => false }),
+    // 0.13.0 takes any `ignore` for that statement.
+    ...(isAtLeast(start.version, "0.14.0") ? { sharesEvents: false } : { ignore: () => false }),
     ...(setup.ignoresCopies && { ignore: (message) => "shape" in (message.json() as object) }),
     ...historyOf(setup),
     ...(setup.decodesJson === true && { decodeJsonValues: true }),

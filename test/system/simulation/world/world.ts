@@ -221,6 +221,7 @@ export class World {
       queues,
       broken,
       program: release.program,
+      version: release.version,
       socket: join(stage.directory, `${name}-${process}`),
     };
   }
