@@ -10,8 +10,6 @@ import type { Product } from "./product.ts";
 
 export interface ConsumerParts {
   readonly product: Product;
-  /** Whether it is an older release beside the working tree. The relay of 0.12.0 sends the effects of all producers. */
-  readonly isOlder: boolean;
   readonly books: Books;
   /** The books of all consumers, by their names. */
   readonly allBooks: ReadonlyMap<string, Books>;
@@ -94,7 +92,7 @@ function destinationOf(parts: ConsumerParts): Destination {
 function receive(parts: ConsumerParts, effects: readonly Effect[], signal: AbortSignal): Promise<boolean> {
   const { id, producer } = effects[0]!;
   const books = parts.allBooks.get(producer)!;
-  if (books !== parts.books && !parts.isOlder) {
+  if (books !== parts.books) {
     const text = `${show(books.entries.get(id)!)} went to the receiver of ${parts.books.scenario.consumer}`;
     books.fault("wrong receiver", `${text} at ${books.time}`);
   }

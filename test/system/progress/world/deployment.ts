@@ -40,13 +40,13 @@ export class Deployment {
     this.replicas = Array.from({ length: scenario.replicas }, (_, number) => {
       const isOlder = beside !== undefined && number === scenario.replicas - 1;
       const own = isOlder ? beside : product;
-      return new Replica({ product: own, isOlder, books, allBooks, link: new Link(network), url, number });
+      return new Replica({ product: own, books, allBooks, link: new Link(network), url, number });
     });
     this.#product = product;
     this.#link = new Link(network);
     const pool = (this.#pool = this.#link.pool(url, 8));
     const routes = [...new Set(this.replicas.flatMap(({ number }) => routesOf(scenario, number)))];
-    this.#consumer = consumerOf({ product, isOlder: false, books, allBooks, pool, replica: -1, routes });
+    this.#consumer = consumerOf({ product, books, allBooks, pool, replica: -1, routes });
   }
 
   get statements(): number {

@@ -5,7 +5,7 @@ import { sleep } from "./clock.ts";
 import { consumerOf, type ConsumerParts } from "./consumer.ts";
 import type { Link } from "./link.ts";
 
-export interface ReplicaParts extends Pick<ConsumerParts, "product" | "isOlder" | "books" | "allBooks"> {
+export interface ReplicaParts extends Pick<ConsumerParts, "product" | "books" | "allBooks"> {
   readonly link: Link;
   readonly url: string;
   readonly number: number;

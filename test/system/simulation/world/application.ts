@@ -12,14 +12,13 @@ import { givenId, historyOf } from "../service/application.ts";
 import { destinationsOf } from "../service/destinations.ts";
 import { declare } from "./declare.ts";
 import { effectName } from "./journal.ts";
-import { hasProcessInTransaction } from "./own-transactions.ts";
 import type { World } from "./world.ts";
 
 /** Claims the id of an applied message for another producer or tenant, and rolls back. */
 export async function namesake(world: World, random: Random): Promise<string | undefined> {
   const { database, journal, name } = world;
   const taken = journal.originals().filter(({ acknowledgedAt }) => acknowledgedAt !== undefined);
-  if (!hasProcessInTransaction(world) || world.paused || taken.length === 0) return undefined;
+  if (!world.upgraded || world.paused || taken.length === 0) return undefined;
   const { text, body } = random.pick(taken);
   const { id, tenant } = body;
   // The service's own route has a format, which refuses another producer.

@@ -5,20 +5,13 @@ import { givenUpPromise } from "../check/safety.ts";
 import { isDone, openMessages, viewOf } from "../check/view.ts";
 import { consumer, now } from "../protocol.ts";
 import type { Sent } from "./journal.ts";
-import { decider } from "./operator.ts";
 import { prepare, sendAlike } from "./producer.ts";
 import { transmitAll, triesOf } from "./senders.ts";
 import { goodTraffic, waitingIds, waitingRows } from "./settle.ts";
 import type { World } from "./world.ts";
 
-/** Whether 0.12.0 or an earlier release runs in this history. Their copies wait ten minutes for the sender. */
-const hasLateCopies = ({ setup, plan }: World): boolean => setup.from !== undefined || plan.release !== "src";
-
-/** The longest wait of a copy, in milliseconds. In the working tree, that is the wait for a broken handler. */
-const longestWaitMs = (world: World): number => (hasLateCopies(world) ? 900_000 : 240_000);
-
-/** No history waits for so long. */
-const farMs = 60_000;
+/** The longest wait of a copy, which is the wait for a broken handler. */
+const longestWaitMs = 240_000;
 
 /** Finds the webhooks that a route has refused although it could keep them, and checks that it has. Nobody sends them again. */
 export async function checkGivenUp(world: World): Promise<void> {
@@ -42,7 +35,7 @@ export async function checkGivenUp(world: World): Promise<void> {
     if (dueAt !== undefined)
       journal.expect(
         "a webhook whose sender has given up is due within minutes",
-        dueAt.getTime() <= clock.now() + longestWaitMs(world),
+        dueAt.getTime() <= clock.now() + longestWaitMs,
         `it is due at ${dueAt.toISOString()}`,
         id,
       );
@@ -51,37 +44,6 @@ export async function checkGivenUp(world: World): Promise<void> {
     else Object.assign(sent, { isAbandoned: false, isLeftToUs: true, acknowledgedAt: now() });
     journal.note(`the sender of ${id} has given up`, id);
   }
-}
-
-/** Retries the late copies whose senders will not come again, as an operator does who cannot wait. With `only`, it leaves the others. */
-export async function retryCopies(world: World, only?: readonly Sent[]): Promise<void> {
-  const { journal, clock, database, setup } = world;
-  if (setup.webhook !== "shopify" || !hasLateCopies(world)) return;
-  for (const schema of database.schemas) {
-    const admin = world.admin(schema);
-    const rows = await admin.listWaiting({ consumer, state: "scheduled", limit: 1_000 });
-    for (const { messageId, dueAt, code } of rows) {
-      const sent = journal.original(messageId);
-      if (sent?.way !== "http" || sent.acknowledgedAt === undefined || only?.includes(sent) === false)
-        continue;
-      if (dueAt!.getTime() <= clock.now() + farMs) continue;
-      if (code === "webhook-failing") await endPatience(world, schema, messageId);
-      await admin.retryNow({ consumer, messageId }, decider);
-    }
-  }
-}
-
-/** A copy that has used up its attempts is retried for three days. This lets them pass, so that its next failure sends it to quarantine. */
-async function endPatience({ database }: World, schema: string, messageId: string): Promise<void> {
-  const { rows } = await database.pool.query<{ first: string | null; earlier: string | null }>(
-    `select min(at)::text as first, (min(at) - interval '73 hours')::text as earlier
-       from ${schema}.attempt where message_id = $1 and digest is not null`,
-    [messageId],
-  );
-  await database.pool.query(
-    `update ${schema}.attempt set at = $3::timestamptz where message_id = $1 and at = $2::timestamptz`,
-    [messageId, rows[0]!.first, rows[0]!.earlier],
-  );
 }
 
 /** Sends webhooks that fail until their sender has given up, and then the message that some of them need. Their copies stay as a backlog. */
@@ -119,27 +81,25 @@ export async function giveUp(world: World, random: Random): Promise<string | und
   return `of ${messages.length} webhooks, ${count(({ isLeftToUs }) => isLeftToUs)} are left to the inbox, and ${count(({ isAbandoned }) => isAbandoned)} to their sender`;
 }
 
-/** Retries half of the copies, and waits until the release that is running has dealt with them. */
+/** Waits until the release that is running has dealt with the copies. */
 export async function takeCopies(world: World): Promise<string | undefined> {
   if (world.paused || world.broken) return undefined;
   const waiting = await waitingIds(world);
   const copies = world.journal
     .originals()
     .filter(({ isLeftToUs, body }) => isLeftToUs && waiting.has(body.id));
-  const chosen = copies.filter((_, index) => index % 2 === 0);
-  if (chosen.length === 0) return undefined;
+  if (copies.length === 0) return undefined;
   const showHandlerWorks = goodTraffic(world);
   await world.eventually("a worker applies the copy of a webhook", async () => {
-    await retryCopies(world, chosen);
     const view = await viewOf(world, false);
     // A copy rightly waits behind a broker's message that holds its key from quarantine.
-    const open = openMessages(view).find((sent) => chosen.includes(sent));
+    const open = openMessages(view).find((sent) => copies.includes(sent));
     if (open !== undefined) await showHandlerWorks(view);
     return open && { id: open.body.id, detail: `${open.body.id} is not done` };
   });
   const booked = (await world.database.bookings()).filter(({ id }) =>
-    chosen.some(({ body }) => body.id === id),
+    copies.some(({ body }) => body.id === id),
   );
   const byOld = booked.filter(({ process }) => world.journal.oldProcesses.has(process));
-  return `${chosen.length} of ${copies.length} copies: ${booked.length} are booked, ${byOld.length} by the old release`;
+  return `${copies.length} copies: ${booked.length} are booked, ${byOld.length} by the old release`;
 }

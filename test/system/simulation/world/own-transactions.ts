@@ -6,17 +6,13 @@ import { prepare } from "./producer.ts";
 import { transmitAll } from "./senders.ts";
 import type { World } from "./world.ts";
 
-/** Whether all processes, and the operator, have `route.processInTransaction`. 0.12.0 lacks it. */
-export const hasProcessInTransaction = (world: World): boolean =>
-  world.upgraded && world.release.name !== "ff572b0c";
-
 /**
  * Sends new messages, each of which the service also books with `processInTransaction`: before its delivery, beside it or after it. Some of
  * those transactions roll back. In the end each message must be booked once, like any other.
  */
 export async function sendInOwnTransactions(world: World, random: Random): Promise<string | undefined> {
   const { setup, fleet, journal, database } = world;
-  if (!hasProcessInTransaction(world) || world.paused || world.broken) return undefined;
+  if (!world.upgraded || world.paused || world.broken) return undefined;
   await world.ready();
   const outcomes: string[] = [];
 

@@ -3,7 +3,6 @@ import type { Random } from "../../../../examples/demo/random.ts";
 import { doubledPromise } from "../check/safety.ts";
 import { consumer, type EffectBody } from "../protocol.ts";
 import { declare } from "./declare.ts";
-import { hasProcessInTransaction } from "./own-transactions.ts";
 import type { World } from "./world.ts";
 import { resultOf } from "../../../support/failed-call.ts";
 
@@ -17,7 +16,7 @@ const withOldConsumer =
 
 /** Renames another consumer of the application while its messages and their copies arrive. It requests one mail for each key. */
 export async function renameConsumer(world: World, random: Random): Promise<string | undefined> {
-  if (!hasProcessInTransaction(world)) return undefined;
+  if (!world.upgraded) return undefined;
   const { journal } = world;
   const oldName = `mailer${random.whole(1, 999_999)}`;
   const mailOf = (key: string): EffectBody => ({

@@ -6,7 +6,7 @@ import { falseAlarm, unreported, type Reports } from "../check/reports.ts";
 import { openMessages, viewOf, type View } from "../check/view.ts";
 import { cardNumber, consumer, credential, destinationNames, now } from "../protocol.ts";
 import { post } from "./fleet.ts";
-import { checkGivenUp, retryCopies } from "./giving-up.ts";
+import { checkGivenUp } from "./giving-up.ts";
 import { keptRows } from "./kept-rows.ts";
 import { sendSound } from "./producer.ts";
 import { redeliverAbandoned } from "./senders.ts";
@@ -31,10 +31,7 @@ export async function settle(world: World): Promise<void> {
   const showHandlerWorks = goodTraffic(world);
   await world.eventually("healthy keys go on", async () => {
     await checkGivenUp(world);
-    if (!world.paused && !world.broken) {
-      await redeliverAbandoned(world);
-      await retryCopies(world);
-    }
+    if (!world.paused && !world.broken) await redeliverAbandoned(world);
     const view = await viewOf(world, false);
     const missing = missingMessage(view);
     if (missing !== undefined) await showHandlerWorks(view);
