@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { defineConsumer } from "../../../src/index.ts";
 import { again } from "../../../src/relay.ts";
+import { keptUrl } from "../kept-url.ts";
 import { payment } from "../shop.ts";
 import { reject, type Fill } from "../writer/filling.ts";
 import { openTill } from "./cases.ts";
@@ -27,7 +28,7 @@ export const fill: Fill = {
     await using deploys = defineConsumer({
       name: "deploys",
       pool,
-      routes: { github: { format: "github", webhook: { verify: false }, handler: reject } },
+      routes: { github: { format: "github", webhook: { verify: false, ...keptUrl }, handler: reject } },
     });
     const headers = { "x-github-delivery": "refused", "x-github-hook-id": "12" };
     const request = new Request("http://shop.test/webhooks/github?team=7", {

@@ -1,6 +1,7 @@
 import { createHmac } from "node:crypto";
 import { defineConsumer, sent, type Consumer, type ConsumerDefinition } from "../../../src/index.ts";
 import { github, shopify, stripe } from "../../../src/senders.ts";
+import { keptUrl } from "../kept-url.ts";
 import type { Shop } from "../shop.ts";
 
 type Route = ConsumerDefinition["routes"][string];
@@ -21,9 +22,9 @@ export function openKiosk({ pool, schema, book }: Shop, instead?: Route["handler
     void outbox.send({ destination: "letters", id: "reminder", json: "pay" });
   const deliver = () => sent();
   const routes: Record<string, Route> = {
-    stripe: { webhook: stripe({ secret }), handler },
-    github: { webhook: github({ secret }), formerNames: ["pushes"], handler },
-    shopify: { webhook: shopify({ secret }), handler },
+    stripe: { webhook: { ...stripe({ secret }), ...keptUrl }, handler },
+    github: { webhook: { ...github({ secret }), ...keptUrl }, formerNames: ["pushes"], handler },
+    shopify: { webhook: { ...shopify({ secret }), ...keptUrl }, handler },
     invoices: { handler: remind },
   };
   const kiosk = define({ name: "kiosk", pool, schema, routes, destinations: { letters: { deliver } } });

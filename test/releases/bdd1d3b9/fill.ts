@@ -4,6 +4,7 @@ import { createAdmin, formats, PermanentError } from "../../../src/index.ts";
 import { decodeAll } from "../../../src/message/formats/undecoded.ts";
 import { sent } from "../../../src/relay.ts";
 import { gate } from "../../support/wait.ts";
+import { keptUrl } from "../kept-url.ts";
 import { mended, payment, type RouteParts } from "../shop.ts";
 import { post } from "../stored-cases.ts";
 import { ann, notNow, reject, type Fill, type Filling } from "../writer/filling.ts";
@@ -86,7 +87,7 @@ export const fill: Fill = {
     await createAdmin({ store: encrypted }).decide("retry", first!, mended);
   },
   async "webhooks that failed or had to wait"({ consumer, route, book }) {
-    const webhook = { verify: false, keepFailed: true } as const;
+    const webhook = { verify: false, keepFailed: true, ...keptUrl } as const;
     const builds = route("builds", {
       webhook,
       format: "github",
