@@ -30,6 +30,7 @@ function combinationsOf(setup: Setup, kinds: readonly string[]): string[] {
   return [
     ...ends.map((end) => `${end} with messages from ${broker} in hand`),
     ...(kinds.includes("handler") ? [`a broken handler, ${mode}`] : []),
+    ...(kinds.includes("handler") && setup.missesRow === true ? ["an update that changes no row"] : []),
     ...(kinds.includes("freeze") && replicas > 1 && form === "tx"
       ? [`one of two replicas freezes, ${mode}`]
       : []),

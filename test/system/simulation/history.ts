@@ -151,6 +151,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       letterHeaders: false,
       ownRoutes: false,
       keylessInParallel: false,
+      missesRow: false,
       keepsNothing: false,
       readsPageToken: false,
       producerAlias: false,

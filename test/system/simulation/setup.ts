@@ -89,6 +89,8 @@ export interface Setup {
   readonly ownRoutes?: boolean;
   /** Whether its routes have `keyless: "parallel"`. Messages with a key must keep their order then too. */
   readonly keylessInParallel?: boolean;
+  /** Whether the broken handler returns an update that changes no row, instead of throwing. */
+  readonly missesRow?: boolean;
   /** Whether calls of `runDue` take the place of its workers and its relay. */
   readonly scheduled: boolean;
   /** Whether each scheduled call has a new consumer, as in a new instance of a function. */
@@ -203,6 +205,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     sentHistory: chance("sentHistory", 0.6) && !forgets,
     redacts: isNewest && chance("redacts", 0.5),
     keylessInParallel: isNewest && chance("keylessInParallel", 0.5),
+    missesRow: isNewest && form === "statements" && protect !== "idempotent" && chance("missesRow", 0.5),
     deadLetters: chance("deadLetters", 0.6) && !forgets,
     letterHeaders: isNewest && chance("letterHeaders", 0.5),
     // The check needs the outcomes of effects, which are deleted with their ids.

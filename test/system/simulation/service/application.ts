@@ -30,6 +30,8 @@ import { payloadKeys } from "./config.ts";
 /** What a handler does beside its booking. */
 export interface Conduct {
   readonly failsAtCommit?: boolean;
+  /** Whether it returns an update that changes no row in place of its booking. The message is lost unless that fails it. */
+  readonly missesRow?: boolean;
   readonly keepsTransaction?: boolean;
   /** What it returns: `retryIn` or `quarantine`. */
   readonly verdict?: unknown;
@@ -107,7 +109,8 @@ export function handlerOf(application: Application, way: string): Handler {
   const { product, setup } = application;
   const { byType } = product.core;
   const returning: MessageHandler = (message, context) => {
-    const { failsAtCommit, verdict } = begin(application, way, message, context);
+    const { failsAtCommit, missesRow, verdict } = begin(application, way, message, context);
+    if (missesRow) return updateOfNoRow(application, message);
     for (const effect of effectsOf(application, message)) outboxIn(setup, context).send(effect);
     if (verdict !== undefined) return verdict;
     const slowMs = slownessOf(application, message);
@@ -185,6 +188,9 @@ function slownessOf({ by }: Application, message: Message): number {
   const { slowMs = 0, slowUntil = 0 } = bodyOf(message);
   return by === consumer ? Math.max(slowMs, slowUntil - now()) : 0;
 }
+
+const updateOfNoRow = ({ product, name }: Application, { tenant }: Message): BuiltStatement =>
+  product.core.statement(`update ${schemaOf(name, tenant)}.booking set amount = 0 where id = $1`, ["none"]);
 
 /** Violates a deferred constraint. */
 const breach = ({ product, name }: Application, message: Message): BuiltStatement =>

@@ -49,7 +49,7 @@ function fail({ id }: Body, way: string): never {
   throw new Error("This message needs a later one.");
 }
 
-function meet({ id, nature, version, asksForMs }: Body, way: string): Conduct {
+function meet({ id, nature, version, asksForMs, needs }: Body, way: string): Conduct {
   reached("handler");
   if (asksForMs !== undefined) report({ kind: "began", id, at: now() });
   if (nature === "deadly") {
@@ -66,6 +66,7 @@ function meet({ id, nature, version, asksForMs }: Body, way: string): Conduct {
   const throws = broken || nature === "stubborn" || (nature === "flaky" && earlier === 0);
   const failsAtCommit = nature === "fragile" && earlier < 2;
   if (throws || failsAtCommit) report({ kind: "failed", id, way: way as Way, broken, at: now() });
+  if (broken && setup.missesRow === true && needs === undefined) return { missesRow: true };
   if (throws) throw new Error(broken ? "The handler is broken." : "This message fails.");
   if (nature === "hesitant" && mayReturn && earlier === 0) return { verdict: core.retryIn(asksForMs ?? 200) };
   return { failsAtCommit, keepsTransaction: nature === "careless" };
