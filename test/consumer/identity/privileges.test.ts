@@ -35,7 +35,7 @@ for (const privileges of ["select", "insert", "update"])
     const isRefusal = ({ code, message }: InboxError) => code === "rights-missing" && message.endsWith(grant);
     await assert.rejects(open().start(quietly), isRefusal);
     const waiting = open().route("pay");
-    await assert.rejects(waiting.process(message("1")), isRefusal);
+    await assert.rejects(waiting.process(message("1")), ({ cause }: Error) => isRefusal(cause as InboxError));
 
     await pool.query(grant);
     await waiting.process(message("1"));
