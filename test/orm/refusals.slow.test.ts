@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sql, type MessageHandler } from "../../src/index.ts";
 import { message } from "../inbox/support.ts";
+import { gate } from "../support/wait.ts";
 import { subjectNames } from "./subjects.ts";
 import { testOrm } from "./test-orm.ts";
 
@@ -34,6 +35,34 @@ for (const name of subjectNames)
       });
       assert.deepEqual([outcome, await balance()], ["rejected", 0]);
     });
+  });
+
+for (const name of subjectNames)
+  test(`${name}: a helper that nobody awaits commits its own transaction, also after the handler has failed`, async (t) => {
+    const { inbox, add, join, transaction, balance } = await testOrm(t, name);
+    for (const expected of ["applied", "rejected"]) {
+      const [written, ended] = [gate(), gate()];
+      const helper = (): Promise<void> =>
+        transaction(async (db) => {
+          await add(db, "a");
+          // MikroORM sends its changes before a read.
+          await join(db);
+          written.open();
+          await ended.opened;
+          await add(db, "a");
+        });
+      let helping: Promise<void> | undefined;
+      const { outcome, error } = await inbox.process(message(expected), async () => {
+        helping = helper();
+        await written.opened;
+        if (expected === "rejected") throw new Error("not now");
+      });
+      ended.open();
+      await helping;
+      assert.equal(outcome, expected);
+      if (error) assert.match(error.message, /has written outside its transaction/);
+    }
+    assert.equal(await balance(), 4);
   });
 
 for (const name of ["Drizzle on pg", "Drizzle on postgres.js", "Knex", "Prisma"] as const)
