@@ -127,7 +127,7 @@ export const features = {
         return { format, acceptChangeFrom: { producer: "old-bank" } };
       },
       needs: ["keep-failed"],
-      excludes: apart("it needs another way in", "type-from-topic", "keyless-parallel", "not-secret"),
+      excludes: apart("it needs another way in", "type-from-topic", "keyless-parallel", "kept-parts"),
       since: "0.14.0",
       ownCases: ["repair,history"],
     },
