@@ -111,7 +111,7 @@ function readHidden(reader: Reader | undefined, name: string): string | undefine
   return state.arrival.sent.find(([one]) => one === name)?.[1];
 }
 
-/** Returns a message as its handler gets it. A list of its headers has none of those that throw, so it can log or copy all the others. */
+/** Returns a message as its handler gets it. A list of its headers has only the named ones, so a handler can log or copy it without a credential. */
 export function withShownHeaders<Data>(message: Message<Data>, listed: KeptParts): Message<Data> {
   const state = requestStateOf(message);
   const arrival = state?.arrival;
@@ -121,21 +121,14 @@ export function withShownHeaders<Data>(message: Message<Data>, listed: KeptParts
   const lacks = (name: string): boolean => !(name in own) && !isNamed(name);
   const isNamed = (name: string): boolean =>
     arrival?.named.has(name) ?? (isAlwaysNamed(name) || stored!.headers[name] !== undefined);
-  const shown = Object.entries(own).filter(([name]) => name !== requestHeader);
-  const hidden: string[] = [];
-  if (arrival !== undefined && showsWholeRequest(state!)) {
-    // A handler that passes all its headers on must not store a credential.
-    for (const [name, value] of arrival.sent.filter(([one]) => lacks(one)))
-      if (isChecked(arrival, name)) hidden.push(name);
-      else shown.push([name, value]);
-  } else {
-    // No message has `authorization`, so a logger may look for it.
-    for (const name of stored?.dropped ?? arrival?.sent.map(([one]) => one) ?? [])
-      if (lacks(name) && !loginHeaders.includes(name)) hidden.push(name);
-  }
+  // No stored message has `authorization`, so a logger may look for it.
+  const isWhole = arrival !== undefined && showsWholeRequest(state!);
+  const hidden = (stored?.dropped ?? arrival?.sent.map(([name]) => name) ?? []).filter(
+    (name) => lacks(name) && (isWhole || !loginHeaders.includes(name)),
+  );
   const prototype = hidden.length > 0 ? hiding(hidden.join(" ")) : Object.prototype;
   const headers = Object.create(prototype) as Record<string, string>;
-  for (const [name, value] of shown) setText(headers, name, value);
+  for (const name of Object.keys(own)) if (name !== requestHeader) setText(headers, name, own[name]!);
   readers.set(headers, { message, listed });
   return shownAs(message, { headers });
 }
