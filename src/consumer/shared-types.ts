@@ -25,15 +25,9 @@ export function refuseSharedTypes({ routes, protect }: ConsumerDefinition): void
     }
 }
 
-/**
- * Whether the program says that no event needs both routes. A condition in `ignore` does not say that if only one route has it, or both
- * have the same text, as when they only skip pings. A function without a parameter is no condition.
- */
-function areSetApart(...routes: readonly [AnyRoute, AnyRoute]): boolean {
-  if (routes.some(({ sharesEvents, ignore }) => sharesEvents === false || ignore?.length === 0)) return true;
-  const [one, other] = routes.map(({ ignore }) => ignore?.toString());
-  return one !== undefined && other !== undefined && one !== other;
-}
+/** Whether the program says that no event needs both routes. A condition in `ignore` does not, because it may only skip pings. */
+const areSetApart = (...routes: readonly AnyRoute[]): boolean =>
+  routes.some(({ sharesEvents, ignore }) => sharesEvents === false || ignore?.length === 0);
 
 function refusal(first: string, second: string, type: string): Error {
   const shown = showValue(type, 256);

@@ -63,19 +63,17 @@ const allowed: Record<string, [Changes, Changes]> = {
   "the option sharesEvents": [{ ignore: isPing }, { ignore: isPing, sharesEvents: false }],
   "the option ignore": [{}, { ignore: () => false }],
   "that option beside a condition": [{ ignore: () => false }, { ignore: isPing }],
-  "a condition for each": [{ ignore: isPing }, { ignore: (message) => !isPing(message) }],
   "no ids": [{}, { protect: idempotent() }],
   "no format": both({ format: undefined }),
   "two hooks at GitHub": both({ format: undefined, webhook: github({ secret }) }),
   "two apps at Slack": both({ format: undefined, webhook: slack({ secret }) }),
 };
 
-test("a condition on one route, or the same on both, does not set two routes apart", () => {
+test("a condition in ignore does not set two routes apart", () => {
   assert.throws(() => define({ ignore: isPing }, {}), /sharesEvents/);
   assert.throws(() => define({}, { ignore: isPing }), /sharesEvents/);
   assert.throws(() => define({ ignore: isPing }, { ignore: isPing }), /sharesEvents/);
-  const copy = () => ({ ignore: ({ type }: { type: string | undefined }) => type === "ping" });
-  assert.throws(() => define(copy(), copy()), /sharesEvents/);
+  assert.throws(() => define({ ignore: isPing }, { ignore: ({ id }) => id === "test" }), /sharesEvents/);
 });
 
 for (const [name, routes] of Object.entries(refused))
