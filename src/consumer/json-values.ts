@@ -3,7 +3,7 @@
 import type { Handler } from "../inbox/handler.ts";
 import { shownAs } from "../message/create-message.ts";
 import { decodeJsonValue, isJsonNull } from "../message/formats/json-value.ts";
-import { hasStandInKey } from "../message/keyless.ts";
+import { hasStandInKey, withoutStandIn } from "../message/keyless.ts";
 import type { Message } from "../message/message.ts";
 import type { Log } from "../observe/log.ts";
 
@@ -12,23 +12,19 @@ export type MessageView = (message: Message) => Message;
 
 /** Returns the view for a route's `decodeJsonValues`. Without that option, it decodes nothing, and warns of encoded values. */
 export function messageView(route: string, decodeJsonValues: boolean | undefined, log: Log): MessageView {
-  if (decodeJsonValues !== undefined) return decodeJsonValues ? decoded : plain;
+  if (decodeJsonValues !== undefined) return decodeJsonValues ? decoded : withoutStandIn;
   let hasWarned = false;
   return (message) => {
     const part = hasWarned ? undefined : encodedPart(message);
-    if (part === undefined) return plain(message);
+    if (part === undefined) return withoutStandIn(message);
     hasWarned = true;
     log.warnOnce(
       `The ${part} of a message on the route ${route} is encoded as JSON, in quotes or inside a schema. ` +
         "Give the route decodeJsonValues: true, so that its handler gets the plain values. If the handler decodes them itself, or has used them in rows or effect ids, set it to false.",
     );
-    return plain(message);
+    return withoutStandIn(message);
   };
 }
-
-/** A stand-in key only keeps the order. The message itself has no key. */
-const plain = (message: Message): Message =>
-  hasStandInKey(message) ? shownAs(message, { key: undefined }) : message;
 
 /** Returns a handler that gets its messages through a view. */
 export const throughView = (handler: Handler, view: MessageView): Handler =>

@@ -1,6 +1,7 @@
 // A message without a key gets a stand-in key: that of its broker's partition, or else that of its route. So such messages run one at a
 // time in every process, and keep their order while they are stored. Handlers never see a stand-in.
 import { crc32 } from "node:zlib";
+import { shownAs } from "./create-message.ts";
 import type { Message } from "./message.ts";
 
 const prefix = "(partition ";
@@ -19,6 +20,10 @@ export const keyOfList = (listId: string): string => `${routeKeyPrefix}${listId}
 
 /** Whether a message came without a key, and has that of its partition or its route. */
 export const hasStandInKey = ({ key }: Pick<Message, "key">): boolean => key?.startsWith(prefix) === true;
+
+/** Returns a message as a user's function gets it. A stand-in only keeps the order. */
+export const withoutStandIn = (message: Message): Message =>
+  hasStandInKey(message) ? shownAs(message, { key: undefined }) : message;
 
 /** Whether a message has the key of its route. Such messages may be unrelated, so none waits for one that has failed. */
 export const hasRouteKey = ({ key }: Pick<Message, "key">): boolean =>

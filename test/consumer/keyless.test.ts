@@ -217,3 +217,16 @@ test("effects without a key for an own route run one at a time, and pass one tha
   await replicas[0]!.route("orders").process(message("second"));
   assert.equal(new Set(await booked(ids.length)).size, ids.length);
 });
+
+test("around gets no key for a stored message that has none", async (t) => {
+  const { open, booked } = await releases(t);
+  const keys: unknown[] = [];
+  const consumer = open(
+    { orders: { handler: book } },
+    { around: ({ messages }, next) => (keys.push(messages[0]!.key), next()) },
+  );
+  await acceptAll(consumer, ["a"]);
+  await consumer.start(quietly);
+  await booked(1);
+  assert.deepEqual(keys, [undefined]);
+});
