@@ -79,3 +79,13 @@ for (const name of Object.keys(clients))
     assert.equal(outcome, "applied");
     assert.deepEqual(await stored(postgres(scene.pool, { schema: scene.schema })), ["b second"]);
   });
+
+for (const name of Object.keys(clients))
+  test(`with ${name}, a handler's effect that repeats an id with another payload is a conflict`, async (t) => {
+    const scene = await openScene(t, name, joined);
+    const options = { name: "shop", schema: scene.schema, destinations: { mail: () => sent() } };
+    const send = (payload: string) =>
+      scene.handle(async (_, { outbox }) => void outbox.send(mail("a", payload)), options, [payload]);
+    assert.equal(await send("first"), "applied");
+    assert.match(await send("second"), /effect "a"/);
+  });

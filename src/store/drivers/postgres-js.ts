@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { longestTimerMs } from "../../util/back-off.ts";
 import { ignore, InboxError, invalidOption } from "../../errors.ts";
 import { NativeQuery } from "../../orm/orm-kind.ts";
@@ -318,6 +318,10 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
     else void send(statement);
   }
 
+  function isBehindOthers(statement: PendingStatement): boolean {
+    return (unanswered.values().next().value ?? statement) !== statement;
+  }
+
   async function send(statement: PendingStatement): Promise<void> {
     if (!unanswered.has(statement)) return;
     // The probe counts as a neighbour while it is on the wire.
@@ -327,6 +331,8 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
     if (format !== undefined && statement.values?.includes(undefined) === true) options.onUndefined();
     try {
       const answer = await queryOn(handle, statement, seen.isPooled);
+      // Version 4 may report an error only after the answer to the COMMIT behind it.
+      if (isBehindOthers(statement)) await nextTurn();
       const result = asResult<never>(answer, format === undefined);
       if (!unanswered.delete(statement)) return;
       if (pid !== null && result.pid !== null && result.pid !== pid) {

@@ -57,7 +57,7 @@ begin
       from unnest(digests, fingerprints) as e (digest, fingerprint)
      where not inbox.same_payload(e.fingerprint, (select f.fingerprint from inbox.effect f where f.digest = e.digest)) limit 1;
     if conflict is not null then
-      raise exception 'An effect was requested before with another payload.'
+      raise exception 'The effect % was requested before with another payload.', conflict
         using errcode = '23505', detail = 'effect ' || conflict;
     end if;
   end if;
