@@ -83,7 +83,10 @@ async function afterWork(
   const write =
     batch.length === 1 && !isIgnoredResult(error) && (await OutsideWrites.repeatedBy(context, batch[0]!));
   if (write) {
-    const told = error instanceof WroteOutside ? error : new WroteOutside(write, error);
+    // "The write was refused" must not come first, because another write has run.
+    const isRefusal = hasCode(error, "invalid-handler");
+    const told =
+      error instanceof WroteOutside ? error : new WroteOutside(write, isRefusal ? undefined : error);
     return { at: "alone", batch, error: told, errorKind: "permanent" };
   }
   // The lane gives back the messages that their source reads again.
