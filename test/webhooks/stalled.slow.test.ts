@@ -18,7 +18,8 @@ const pay = ({ id }: Message) => sql`insert into public.payment values (${id})`;
 const paying = (more: Partial<RouteDefinition> = {}): RouteDefinition => ({
   webhook: stripe({ secret: cases.stripe.secret, storeAfterMs: 600_000 }),
   handler: pay,
-  ignore: () => false,
+  keyless: "parallel",
+  sharesEvents: false,
   ...more,
 });
 
