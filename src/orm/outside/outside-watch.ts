@@ -1,5 +1,5 @@
 // What the drivers tell a handler about the statements that it sends outside its transaction.
-import { replaced } from "../../util/unwatched.ts";
+import { replacing } from "../../util/unwatched.ts";
 import { tasks } from "../handler-scope.ts";
 import { currentTask, type OutsideWatch } from "../handler-task.ts";
 
@@ -37,7 +37,7 @@ export function replaceInClass(instance: object, name: string, make: (method: Me
   const mark = Symbol.for(`transactional-inbox.watches.${name}`);
   const method: unknown = owner && Reflect.get(owner, name);
   if (owner === undefined || typeof method !== "function" || Object.hasOwn(owner, mark)) return;
-  const value = Object.assign(make(method as Method), { [replaced]: method });
+  const value = replacing(method as Method, make(method as Method));
   Reflect.defineProperty(owner, name, { value, configurable: true, writable: true });
   Reflect.defineProperty(owner, mark, { value: true });
 }
