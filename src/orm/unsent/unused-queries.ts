@@ -42,5 +42,10 @@ export const noteUse = (query: BuiltQuery | undefined): boolean => query?.unused
 /** Finds a write that a handler has left unused. In a nested transaction that has rolled back, an error may have come before its turn. */
 export function unsentWriteOf(run: Run): BuiltQuery | undefined {
   const unused = run[queries]?.unused;
-  return unused?.values().find(({ task, isUnsentWrite }) => !isUndone(task) && isUnsentWrite());
+  if (!unused?.size) return undefined;
+  const all = [...unused];
+  const found = all.find(({ task, isUnsentWrite }) => !isUndone(task) && isUnsentWrite());
+  // Asking a builder may compile it, which must not count as its use.
+  for (const query of all) unused.add(query);
+  return found;
 }
