@@ -126,7 +126,7 @@ test("an erasure by key does not read the ledger if every effect names its messa
           handler: (_, { outbox }) => void outbox.send({ destination: "mail", json: {} }),
         },
       },
-      destinations: { mail: () => sent("queued") },
+      destinations: { mail: { history: "7d", deliver: () => sent("queued") } },
     }),
   );
   for (const id of ["ann", "bob"])
