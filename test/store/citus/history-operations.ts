@@ -21,6 +21,20 @@ export const remembering = ({ store, schema }: Place, name: string) =>
     routes: { orders: { history: "1d", ignore: ({ type }) => type === "ping", handler: () => [] } },
   });
 
+/** The search for answers without a key runs only while no other row lacks its key. So this comes before all other operations. */
+export const firstOperations: Operations = {
+  "erase by a key that every row has": async (place) => {
+    const consumer = remembering(place, "keyed");
+    await consumer.route("orders").process({ producer: "shop", id: "keyed", key: "only", payload: "{}" });
+    await consumer.close();
+    const decider = { by: "ann", why: "asked" };
+    const { matched, unsearched } = await place.admin.eraseMatching("keyed", { key: "only" }, decider, {
+      dryRun: true,
+    });
+    return [matched, unsearched.withoutKey];
+  },
+};
+
 export const historyOperations: Operations = {
   "list and search the history": async (place) => {
     const consumer = remembering(place, "listed");

@@ -1,5 +1,5 @@
 import { effectOperations } from "./effect-operations.ts";
-import { historyOperations } from "./history-operations.ts";
+import { firstOperations, historyOperations } from "./history-operations.ts";
 import { messageOperations, type Operations } from "./message-operations.ts";
 import { pauseOperations } from "./pause-operations.ts";
 import { peopleOperations } from "./people-operations.ts";
@@ -11,6 +11,7 @@ import { topUpOperations } from "./top-up-operations.ts";
 
 /** Every operation that sends SQL. `statements.test.ts` finds statements that none of them sends. */
 export const operations: Operations = {
+  ...firstOperations,
   ...messageOperations,
   ...peopleOperations,
   ...routeOperations,
