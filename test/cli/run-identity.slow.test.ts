@@ -51,7 +51,7 @@ test("inbox run applies every interchange of an EDIFACT file once, and finds the
   assert.deepEqual(rows, [{ n: 3 }]);
 });
 
-test("inbox run takes a directory of AS4 messages, and SQS lines with the id in the body", async (t) => {
+test("inbox run takes a directory of AS4 messages", async (t) => {
   const { cwd, run } = await identityCase(t);
   const inbound = join(cwd, "inbound");
   mkdirSync(inbound);
@@ -65,7 +65,10 @@ test("inbox run takes a directory of AS4 messages, and SQS lines with the id in 
   assert.equal(as4.code, 3, as4.stderr);
   const { applied, duplicates, rejected } = summaryIn(as4.stdout);
   assert.deepEqual({ applied, duplicates, rejected }, { applied: 1, duplicates: 1, rejected: 1 });
+});
 
+test("inbox run takes SQS lines with the id in the body", async (t) => {
+  const { cwd, run } = await identityCase(t);
   const queue = join(cwd, "queue.ndjson");
   const message = (n: number): string => JSON.stringify({ MessageId: `m-${n}`, Body: '{"eventId":"e"}' });
   writeFileSync(queue, `${message(1)}\n${message(2)}\n`);
