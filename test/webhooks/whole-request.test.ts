@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formats, type MessageHandler } from "../../src/index.ts";
+import { formats, type RouteDefinition } from "../../src/index.ts";
 import { releases } from "../history/using.ts";
 
 const headers = { "x-api-key": "s3cret", "x-branch": "north", "idempotency-key": '"k"' };
@@ -20,7 +20,7 @@ for (const [name, route] of Object.entries(routes))
   test(`with ${name}, a handler can read any header, but a copy has only the named ones`, async (t) => {
     const { open } = await releases(t);
     const seen: unknown[] = [];
-    const handler: MessageHandler = (message, { request }) => {
+    const handler: RouteDefinition["handler"] = (message, { request }) => {
       const copy = { ...message.headers };
       seen.push(message.headers["x-api-key"], request!.headers.get("x-api-key"));
       seen.push(copy["x-api-key"], copy["x-branch"]);
