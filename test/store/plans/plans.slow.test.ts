@@ -16,7 +16,7 @@ import { indexesOf, scansThatReadTooMuch, scansWithoutBound } from "./wasteful-s
 const exempt = [
   // These run only when someone asks.
   /^(?:doctor|explain|reconcile|rekey|replay)\//,
-  /^history\/(?:coverage|destination-history|encoded-forms|find-history)\.ts/,
+  /^history\/(?:coverage|destination-history|encoded-forms|find-history|lacks-effects)\.ts/,
   /^quarantine\/(?:decide|decision|entry-source|may-have-arrived|fate|find-entry|group-history|list-quarantine|open-groups|purge|quarantine-filter|repair|selection)\.ts/,
   /^queue\/(?:by-key|count-behind|lifetimes|list-waiting|next-waiting|queue-status|read-bodies|route-status|scan-waiting)\.ts/,
   /^retention\/(?:erase|erase-found|erase-rows|lock-chain|requested-with|find-effects|stored-effects|find-to-erase|kept-by|measure-ledger|set-window)\.ts/,
