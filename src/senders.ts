@@ -1,5 +1,6 @@
 // The public face of transactional-inbox/senders.
 import { defineSender, type Sender } from "./consumer/define-sender.ts";
+import type { ModeOption } from "./message/formats/modes.ts";
 import { adyen as ofAdyen } from "./message/senders/adyen.ts";
 import { github as ofGithub } from "./message/senders/github.ts";
 import { meta as ofMeta } from "./message/senders/meta.ts";
@@ -99,7 +100,7 @@ export const paddle: Sender = defineSender(ofPaddle);
  */
 export const sendgrid: Sender = defineSender(ofSendgrid);
 /**
- * Shopify's webhooks. `secret`: the app's client secret.
+ * Shopify's webhooks. `secret`: the app's client secret. `livemode`: whether to ignore test orders.
  *
  * It does not read the newer Events, whose headers begin with `Shopify-`.
  *
@@ -108,7 +109,7 @@ export const sendgrid: Sender = defineSender(ofSendgrid);
  * app or a shop, and the compliance topics. Flow actions, app proxies, and the callbacks of carrier and fulfillment
  * services are not webhooks, so give them a route of your own framework.
  */
-export const shopify: Sender = defineSender(ofShopify);
+export const shopify: Sender<never, ModeOption> = defineSender(ofShopify);
 /**
  * Slack's Events API. `secret`: the app's signing secret.
  *
@@ -123,7 +124,7 @@ export const slack: Sender = defineSender(ofSlack);
 /** Any sender that follows Standard Webhooks or uses Svix. `secret`: `whsec_…`, or the public key `whpk_…`. */
 export const standardWebhooks: Sender = defineSender(ofStandardWebhooks);
 /**
- * Stripe's events. `secret`: the endpoint's signing secret, `whsec_…`.
+ * Stripe's events. `secret`: the endpoint's signing secret, `whsec_…`. `livemode`: which mode the route takes.
  *
  * It reads snapshot events and thin events, but handle only one kind.
  *
@@ -131,7 +132,7 @@ export const standardWebhooks: Sender = defineSender(ofStandardWebhooks);
  * While you move from one kind to the other, a thin event names its snapshot in `snapshot_event`, which you can store in a
  * unique column. An `issuing_authorization.request` is never stored, because Stripe acts on the response.
  */
-export const stripe: Sender = defineSender(ofStripe);
+export const stripe: Sender<never, ModeOption> = defineSender(ofStripe);
 /**
  * Twilio's incoming messages and their status callbacks. `secret`: the auth token.
  *

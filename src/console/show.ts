@@ -59,6 +59,7 @@ const problems: Readonly<Record<string, string>> = {
   crashed: "Ended its process several times",
   "no-identity": "Without an id",
   "invalid-payload": "The payload is not valid",
+  "wrong-mode": "A test event, or a live event on a test route",
   malformed: "It cannot be read",
   "destination-refused": "Refused by the destination",
 };

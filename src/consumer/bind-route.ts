@@ -8,6 +8,7 @@ import { notesOf } from "../message/create-message.ts";
 import { refusingNotKept } from "../message/credential-headers.ts";
 import type { Format } from "../message/formats/format.ts";
 import { toFormat } from "../message/formats/formats.ts";
+import { judgeBy, modesOf, type ModeJudge } from "../message/formats/modes.ts";
 import type { Message } from "../message/message.ts";
 import { senderIn } from "../message/senders/sender.ts";
 import { requestIn } from "../message/stored-webhook.ts";
@@ -28,8 +29,10 @@ export interface ReadRoute {
   readonly storesWebhooks: boolean;
   /** Binds the route's handler, or one that stands in for it in a replay. Only the first has requests that wait for it. See `bindHandler`. */
   readonly bind: (handler: Handler, receiving?: Receiving) => Handler;
-  /** The route's `ignore`, which gets a message as the handler does. */
-  readonly ignore: AnyRoute["ignore"];
+  /** The route's `ignore`, which gets a message as the handler does, and then `judgeMode`. */
+  readonly ignore: ModeJudge | undefined;
+  /** Set if its vendor sends test events to live endpoints. */
+  readonly judgeMode: ModeJudge | undefined;
 }
 
 /** Returns the names that the waiting messages of a route carry. New messages get the first. */
@@ -63,6 +66,15 @@ export function routeOf(
   const shown = (message: Message): Message =>
     refusingNotKept(webhook === undefined ? view(message) : withShownHeaders(view(message), webhook));
 
+  // A format that replaces the sender's still gets that sender's events.
+  const modes = modesOf([senderIn(webhook)?.format, format]);
+  const judgeMode = modes && judgeBy(modes);
+
+  function ignores(message: Message): ReturnType<ModeJudge> {
+    const answer = ignore !== undefined && ignore(shown(message));
+    return answer === false && judgeMode !== undefined ? judgeMode(message) : answer;
+  }
+
   function bind(given: Handler, receiving?: Receiving): Handler {
     const binding: Binding = {
       wasRequest: (message) => webhook !== undefined && wasRequest(message),
@@ -84,6 +96,7 @@ export function routeOf(
     format,
     storesWebhooks: isWebhook,
     bind,
-    ignore: ignore && ((message) => ignore(shown(message))),
+    ignore: (ignore ?? judgeMode) && ignores,
+    judgeMode,
   };
 }

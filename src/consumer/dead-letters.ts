@@ -30,7 +30,7 @@ export interface DeadLetters {
 const badIds = ["no-identity", "invalid-identity", "identity-too-long"] as const;
 const badBodies = ["invalid-payload", "malformed", "too-large", "unsafe-xml"] as const;
 const usualCodes = ["handler-rejected", "attempts-exhausted", "crashed", ...badIds, ...badBodies] as const;
-const allCodes = [...usualCodes, "payload-conflict", "effect-conflict", "late"] as const;
+const allCodes = [...usualCodes, "payload-conflict", "effect-conflict", "late", "wrong-mode"] as const;
 
 const someCodes: Rule = (codes, field) => {
   if (!Array.isArray(codes)) refuseOption(`${field} must be a list`, codes);

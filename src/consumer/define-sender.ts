@@ -2,6 +2,8 @@ import { storeAfterMsOf } from "../webhooks/http-options.ts";
 import { firstSecret } from "../webhooks/verify/verify.ts";
 import { invalidOption } from "../errors.ts";
 import { toFormat } from "../message/formats/formats.ts";
+import type { Format } from "../message/formats/format.ts";
+import type { ModeOption } from "../message/formats/modes.ts";
 import { partRules, withParts, type PartOptions } from "../message/formats/parts.ts";
 import { ofSender, type ChosenSender, type SenderDefinition } from "../message/senders/sender.ts";
 import {
@@ -19,7 +21,8 @@ import { routeWebhookRules } from "./definition-rules.ts";
 import type { SenderWebhook, Webhook } from "./route-definition.ts";
 
 /** What a route gives to its sender. The options of `Webhook` replace the sender's own choices, and `verify` replaces `secret`. */
-export interface SenderOptions extends Omit<Webhook, "receiver" | "as4">, PartOptions {
+export interface SenderOptions<Event = unknown>
+  extends Omit<Webhook, "receiver" | "as4">, PartOptions<Event> {
   /** The secret as the vendor shows it. Give a list while you replace one. It may be missing until the route starts. */
   readonly secret?: string | readonly string[] | undefined;
   /** How far the signed time may be from this machine's, in milliseconds, if the sender signs a time. Default 300,000. */
@@ -28,9 +31,9 @@ export interface SenderOptions extends Omit<Webhook, "receiver" | "as4">, PartOp
   readonly producer?: string | undefined;
 }
 
-/** Makes the `webhook` of a route. `Event`: the type of `message.data`, such as `Stripe.Event`. Throws `invalid-option`. */
-export type Sender<Needs extends string = never> = <Event = unknown>(
-  options: SenderOptions & Readonly<Record<Needs, string | undefined>>,
+/** Makes the `webhook` of a route. `Event`: the type of `message.data`, such as `Stripe.Event`. `Own`: more options. Throws `invalid-option`. */
+export type Sender<Needs extends string = never, Own = unknown> = <Event = unknown>(
+  options: SenderOptions<Event> & Own & Readonly<Record<Needs, string | undefined>>,
   // Without a type argument, TypeScript infers `never` from the route around the call.
 ) => SenderWebhook<[Event] extends [never] ? unknown : Event>;
 
@@ -58,14 +61,21 @@ export function defineSender<Needs extends string = never>(
 ): Sender<Needs> {
   const sender = definition as unknown as SenderDefinition;
   checkOptions("defineSender: ", sender, definitionRules);
-  return (options) => webhookOf(sender, options);
+  return (options) => webhookOf(sender, options as SenderOptions);
 }
 
-function webhookOf(sender: SenderDefinition, options: SenderOptions): Webhook {
+function webhookOf(sender: SenderDefinition, options: SenderOptions & ModeOption): Webhook {
   const { receiver: _1, as4: _2, ...ofWebhook } = routeWebhookRules;
   const needs = Object.fromEntries((sender.needs ?? []).map((name) => [name, anything]));
   const ofFormat = { ...partRules, producer: anything };
-  const rules = { ...ofWebhook, ...ofFormat, ...needs, secret: anything, toleranceMs: anything };
+  const rules = {
+    ...ofWebhook,
+    ...ofFormat,
+    ...needs,
+    secret: anything,
+    toleranceMs: anything,
+    livemode: aFlag,
+  };
   checkOptions<object>(`${sender.name}: `, options, rules);
   const { secret, toleranceMs, producer, verify } = options;
   if (verify !== undefined && (secret ?? toleranceMs) !== undefined)
@@ -78,7 +88,7 @@ function webhookOf(sender: SenderDefinition, options: SenderOptions): Webhook {
     );
   const needed = among(needs);
   const made = sender.format({ ...needed, secret: firstSecret(secret), producer });
-  const format = withParts(options, toFormat(made));
+  const format = withParts(options, inMode(toFormat(made), options.livemode, sender.name));
   const formatOptions = Object.keys(among(ofFormat));
   const chosen: ChosenSender = { sender, format, secret, toleranceMs, needed, formatOptions };
   const preset = {
@@ -88,4 +98,10 @@ function webhookOf(sender: SenderDefinition, options: SenderOptions): Webhook {
     [ofSender]: chosen,
   };
   return { ...preset, ...among(ofWebhook) };
+}
+
+function inMode(format: Format, livemode: boolean | undefined, sender: string): Format {
+  if (livemode === undefined) return format;
+  if (format.modes !== undefined) return { ...format, modes: { ...format.modes, livemode } };
+  throw invalidOption(`${sender}: There is no option livemode. To leave events out, give the route ignore.`);
 }

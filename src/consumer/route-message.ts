@@ -4,6 +4,7 @@ import { receive } from "../inbox/calls/receive.ts";
 import type { Given } from "../inbox/given.ts";
 import type { Source } from "../inbox/source.ts";
 import { changeMessage, refuseWrongFields, withOrigin } from "../message/create-message.ts";
+import { keyFaultOf } from "../message/formats/computed-key.ts";
 import type { Format, RawDelivery } from "../message/formats/format.ts";
 import { isRejected, type Message, type Received } from "../message/message.ts";
 import { noRequest, requestHeader } from "../message/stored-webhook.ts";
@@ -31,11 +32,15 @@ export function readByRoute(
 }
 
 /** Returns the parts that a route states, or that its format finds in a message's payload and headers. */
-export const partsFound = (
-  route: Reading,
-  { bytes: body, headers, origin }: Message,
-  channel?: string,
-): Parts => partsOf(route, readByRoute(route, { body, headers, channel, origin }));
+export const partsFound = (route: Reading, message: Message, channel?: string): Parts =>
+  partsOf(route, readByRoute(route, contentOf(message, channel)));
+
+const contentOf = ({ bytes: body, headers, origin }: Message, channel?: string): RawDelivery => ({
+  body,
+  headers,
+  channel,
+  origin,
+});
 
 /** `partsFound` for a result of `readByRoute`. */
 export function partsOf({ definition }: Reading, found: Received | undefined): Parts {
@@ -73,9 +78,13 @@ export function checkSourceTenant(route: OpenRoute, { tenant }: Source): void {
 export function forRoute(route: OpenRoute, given: Given): Received {
   const message = withStoredProducer(receive(given, ignore), route.format?.producerAliases);
   const isAsGiven = isRejected(message) || (route.definition.format ?? route.definition.tenant) === undefined;
-  const found = isAsGiven ? partsOf(route, undefined) : partsFound(route, message);
+  const read = isAsGiven ? undefined : readByRoute(route, contentOf(message));
+  const found = partsOf(route, read);
   refuseWrongFields(given, found);
   if (isAsGiven) return message;
+  // With the format's own key, it could overtake the messages that it must follow.
+  const keyFault = message.key === undefined ? keyFaultOf(read) : undefined;
+  if (keyFault !== undefined) throw invalidOption(`The route ${route.name} finds no key. ${keyFault}`);
   const { producer, id, key = found.key, type = found.type, time = found.time } = message;
   const tenant = message.tenant || found.tenant;
   if (tenant === undefined && route.format?.findsTenant === true)

@@ -74,6 +74,8 @@ const final = {
     "The database role lacks privileges on the inbox's tables. The message says what to grant. See docs/deploying.md.",
   "handler-rejected":
     "The handler threw PermanentError or returned quarantine(…). The message is in quarantine.",
+  "wrong-mode":
+    "A test event came to a route without livemode, or a live event to a route with livemode: false. It is in quarantine. Set livemode, and retry it.",
   "not-stored":
     "A webhook's handler read a part of the request that its route does not store. The webhook is in quarantine, and the error has the line to add. A redelivery runs the handler again. Or a message or an effect from a history lacks a secret header.",
   "attempts-exhausted":

@@ -52,6 +52,22 @@ defineConsumer({
       validate: z.object({ id: z.string() }),
       handler: ({ data }) => is<string>(data.id),
     },
+    keyed: {
+      webhook: stripe<Event>({
+        secret,
+        livemode: true,
+        keyFrom: (event) => (event.type === "invoice.paid" ? event.data.object.amount_paid : undefined),
+      }),
+      handler: ({ data }) => is<Event>(data),
+    },
+    annotated: {
+      webhook: stripe({ secret, keyFrom: (event: Event) => event.type }),
+      handler: ({ data }) => is<Event>(data),
+    },
+    // @ts-expect-error -- an object is not a key
+    wrongKey: { webhook: stripe<Event>({ secret, keyFrom: (event) => event }), handler: untyped },
+    // @ts-expect-error -- GitHub has no test mode
+    noMode: { webhook: github({ secret, livemode: true }), handler: untyped },
     unknown: {
       webhook: github({ secret }),
       // @ts-expect-error -- nothing says what the events are

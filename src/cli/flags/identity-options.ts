@@ -28,7 +28,10 @@ export const isDocumentFormat = (name: IdentityName): name is DocumentFormatName
   (documentFormatNames as readonly string[]).includes(name);
 
 /** Where messages have their ids. */
-export interface IdentityOptions extends Omit<PartOptions, "tenantFrom" | "typeFrom" | "producerAliases"> {
+export interface IdentityOptions extends Omit<
+  PartOptions,
+  "tenantFrom" | "typeFrom" | "keyFrom" | "producerAliases"
+> {
   readonly identity?: IdentityName;
   readonly producer?: string;
   /** The producer if the format needs one and none is given. */

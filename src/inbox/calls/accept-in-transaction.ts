@@ -28,7 +28,7 @@ export async function acceptInTransaction(
   if (isRejected(received)) return quarantinedResult(await quarantineReceived(context, received));
   const item = itemToHandle(context, received, { onSettled: ignore, isToStore: true });
   if (hasFormerIdentity(item)) await takeFormerIdentities(context, [item], joined);
-  if (ignoringUnstored(context, item)) return acceptIgnored(context, tx, item);
+  if (ignoringUnstored(context, item)) return ignoreIn(tx, context, { item, call: "acceptInTransaction" });
   const { known, doubtful } = judge([item], await orBusy(joined.accept([storedMessage(item)])));
   if (doubtful[0] !== undefined) {
     await conclude(context, { at: "doubt", batch: [item], doubt: doubtful[0].doubt });
@@ -40,9 +40,20 @@ export async function acceptInTransaction(
 }
 
 /** Notes a message that no handler takes, without storing it. */
-async function acceptIgnored(context: LaneContext, tx: unknown, item: Item): Promise<JoinedResult<never>> {
-  const noting = await join({ ...context, name: ignoringName(context.name) }, tx, "acceptInTransaction");
+export async function ignoreIn(
+  tx: unknown,
+  context: LaneContext,
+  { item, call }: { readonly item: Item; readonly call: "acceptInTransaction" | "processInTransaction" },
+): Promise<JoinedResult<never>> {
+  const noting = await join({ ...context, name: ignoringName(context.name) }, tx, call);
   const isNew = (await orBusy(noteIgnored(context, noting, [item]))).get(item) === true;
+  if (call === "processInTransaction") {
+    const result = isNew
+      ? ({ outcome: "applied", result: undefined as never } as const)
+      : ({ outcome: "duplicate" } as const);
+    announce(context, item, result);
+    return result;
+  }
   const result = { outcome: isNew ? "stored" : "duplicate" } as const;
   announce(context, item, result);
   // No worker will get it, so its second count is made here.

@@ -1,4 +1,4 @@
-import { ignore, InboxError } from "../../errors.ts";
+import { codeOf, ignore, InboxError } from "../../errors.ts";
 import { addNotes, notesOf } from "../../message/create-message.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { formerTopics, isDeadLetterName } from "../../message/former-topic.ts";
@@ -51,7 +51,7 @@ function noteWrapper(handler: unknown, message: Message): void {
     addNotes(message, { isWrapped: true });
 }
 
-/** Decides, once, whether no handler takes a message. Returns an error if the route's `ignore` has not answered yes or no. */
+/** Decides, once, whether no handler takes a message. Returns an error if the route's `ignore` has not answered yes or no, or for an event of the wrong mode. */
 export function ignoring({ settings: { route, around } }: LaneContext, item: Item): boolean | InboxError {
   if (item.ignoring !== undefined) return item.ignoring;
   noteWrapper(route.handler, item.message);
@@ -61,8 +61,10 @@ export function ignoring({ settings: { route, around } }: LaneContext, item: Ite
   const isKnownEarly = around === undefined && (item.position === undefined || route.historyMs !== undefined);
   const [handler, { message }] = [route.handler, item];
   item.hasHandler = takesTypeOf(handler, message);
+  // The mode of an ignored type does not matter, and an entry in quarantine would hold the id against another route's copy.
+  const asksType = answer === false ? isKnownEarly : answer !== true && answer.code === "wrong-mode";
   return (item.ignoring =
-    answer || (isKnownEarly && ignoresMessage(handler, message) && !wasForHandler(message)));
+    (asksType && ignoresMessage(handler, message) && !wasForHandler(message)) || answer);
 }
 
 /** Whether a handler is a `byType` with a handler of its own for the type of a message. */
@@ -120,6 +122,7 @@ function ask(ignores: (message: Message) => unknown, message: Message): boolean 
   try {
     const answer = ignores(message);
     if (typeof answer === "boolean") return answer;
+    if (codeOf(answer) === "wrong-mode") return answer as InboxError;
     if (answer instanceof Promise) answer.catch(ignore);
     return new InboxError(
       "invalid-handler",

@@ -1,6 +1,7 @@
 import type { Log } from "../../observe/log.ts";
 import type { EffectCheck } from "../handlers/handler-outbox.ts";
 import type { RouteWatch } from "../report/route-watch.ts";
+import type { ModeJudge } from "../../message/formats/modes.ts";
 import type { Message } from "../../message/message.ts";
 
 /** A route's option `deadLetters`. `headers` are in lower case. `decodes`: the route's format decodes bodies. */
@@ -30,8 +31,10 @@ export interface DeclaredRoute {
   /** Whether a route with `ids()` has the same sender, and so may get the same events. */
   readonly sharesIds?: boolean;
   readonly checkEffect: EffectCheck;
-  /** The route's option of this name. */
+  /** The route's option of this name, and then `judgeMode`. */
   readonly ignore?: ((message: Message) => unknown) | undefined;
+  /** Set if its vendor sends test events to live endpoints. */
+  readonly judgeMode?: ModeJudge | undefined;
   /** How long it keeps its history, in milliseconds. `undefined`: it keeps none. */
   readonly historyMs?: number | undefined;
   /** Set in a replay, which may go by ids, if its handler is that of a route with `protect: idempotent()`. */

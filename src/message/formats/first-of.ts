@@ -2,6 +2,7 @@ import { invalidOption } from "../../errors.ts";
 import { identifiedByFirst } from "./identified-by.ts";
 import { isRejected } from "../message.ts";
 import type { Format, RawDelivery, ReadItem } from "./format.ts";
+import { modesOf } from "./modes.ts";
 import { carryingFingerprint } from "./notes.ts";
 import { onceDecoded } from "./undecoded.ts";
 
@@ -26,6 +27,7 @@ export function firstOf(...given: readonly Format[]): Format {
     producer: first.producer,
     ...(formats.some(({ findsTenant }) => findsTenant) && { findsTenant: true }),
     findsKey: formats.some(({ findsKey }) => findsKey),
+    modes: modesOf(formats),
     lacksProducer: formats.some(({ lacksProducer }) => lacksProducer),
     read: (delivery, maxMessages) => readFirst(formats, delivery, maxMessages),
   };

@@ -3,6 +3,7 @@ import type { ProducerAliases } from "../producer-aliases.ts";
 import type { IdentifiedBy } from "./identified-by.ts";
 import { receiveMessage, storeText } from "../create-message.ts";
 import type { FingerprintOptions } from "../fingerprint.ts";
+import type { Modes } from "./modes.ts";
 import type { Origin } from "../origin.ts";
 import { isRejected, type Message, type Received, type RejectedMessage } from "../message.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";
@@ -95,6 +96,8 @@ export interface Format {
   readonly findsKey?: boolean | undefined;
   /** Whether its messages name no producer, and its options name none either. Then it can only read messages from your own code. */
   readonly lacksProducer?: boolean | undefined;
+  /** How it tells test events from live ones, and its option `livemode`. */
+  readonly modes?: Modes | undefined;
   /** Finds the type of a message that was stored without one, in its payload and headers. */
   typeOf?(stored: Pick<Message, "bytes" | "headers">): string | undefined;
   /** A delivery with more than `maxMessages` (default 10,000) is rejected as a whole (`too-large`). */

@@ -1,5 +1,7 @@
+import { isAsyncFunction } from "node:util/types";
 import type { Fault } from "../check-message.ts";
 import { someAliases, withStoredProducer, type ProducerAliases } from "../producer-aliases.ts";
+import { computedKey, type KeyFrom } from "./computed-key.ts";
 import { identifiedBy } from "./identified-by.ts";
 import { addNotes, changeMessage } from "../create-message.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
@@ -12,14 +14,14 @@ import { fault, isFault, type Format, type RawDelivery, type ReadItem, type Why 
 import { noId } from "./no-id.ts";
 import { fieldPlace, headerPlace, topicPlace, type Content, type Place } from "./place.ts";
 import { noTimeWarning, withTime } from "./timed.ts";
-import { mapFormat, mapReceived, onceDecoded } from "./undecoded.ts";
+import { afterDecoding, isUndecoded, mapFormat, mapReceived, onceDecoded } from "./undecoded.ts";
 import { carryingFingerprint } from "./notes.ts";
 import { invalidOption } from "../../errors.ts";
-import { anObjectWith, anyOf, anything, type OptionRules } from "../../util/options/option-rules.ts";
+import { anObjectWith, anyOf, anything, mustBe, type OptionRules } from "../../util/options/option-rules.ts";
 import { keepingBrokerHeaders } from "./broker-headers.ts";
 
 /** Where any format finds the type, key, tenant and time. A path is a JSON pointer (RFC 6901) into the payload. */
-export interface PartOptions {
+export interface PartOptions<Event = unknown> {
   /** The field with the type, such as `/type`. Default: the format's own type, if it has one. */
   readonly typePath?: string | undefined;
   /** The header with the type. */
@@ -35,6 +37,18 @@ export interface PartOptions {
   readonly keyPath?: string | undefined;
   /** The header with the key. */
   readonly keyHeader?: string | undefined;
+  /**
+   * Computes the key from the payload's JSON: `(event: Refund) => event.payment`. If it returns `undefined`, the format's own key holds.
+   * It runs before `validate`, and must depend only on the message. Default: the format's own key, or the broker's.
+   *
+   * @remarks
+   * It returns a text or a whole number. `null` and `""` count as `undefined`. If it throws or returns anything else, the message goes to
+   * quarantine as `malformed`, and a retry computes the key again. A call such as `process` rejects instead.
+   *
+   * The second argument is the message, with its headers and the format's own key. `event` is `undefined` if the payload is not JSON, and
+   * `null` if there is no payload. A key is not part of the identity, so you can change it. A stored message keeps the key that it has.
+   */
+  readonly keyFrom?: KeyFrom<Event> | undefined;
   /**
    * The field or header with the tenant, which each message must have. Use only one that other tenants cannot write. Default: the tenant
    * of the source. Adding it later makes stored ids new.
@@ -67,6 +81,10 @@ export const partRules: OptionRules<PartOptions> = {
   typeFrom: anyOf("topic"),
   keyPath: anything,
   keyHeader: anything,
+  keyFrom: mustBe(
+    "a function that is not async, such as (event) => event.order",
+    (keyFrom) => typeof keyFrom === "function" && !isAsyncFunction(keyFrom),
+  ),
   tenantFrom: anObjectWith({ path: anything, header: anything }),
   timePath: anything,
   timeHeader: anything,
@@ -74,7 +92,7 @@ export const partRules: OptionRules<PartOptions> = {
 };
 
 type Part = "type" | "key" | "tenant" | "time";
-type Places = Readonly<Record<Part, Place | undefined>>;
+type Places = Readonly<Record<Part, Place | undefined>> & Pick<PartOptions, "keyFrom">;
 
 /** Returns the JSON document of a payload. A format that has parsed it already gives its own. */
 export type DocumentOf = (received: Pick<Received, "bytes">) => JsonDocument | string;
@@ -107,9 +125,11 @@ export function withParts(
     key: placeOf("key", given),
     tenant: tenantPlace(given.tenantFrom) ?? ownTenant,
     time: placeOf("time", given),
+    keyFrom: given.keyFrom,
   };
-  const { type, key, tenant, time } = places;
-  if ((type ?? key ?? tenant ?? time) === undefined) return format;
+  const { type, key, tenant, time, keyFrom } = places;
+  if (key && keyFrom) throw invalidOption("Give only one of keyFrom, keyPath and keyHeader.");
+  if ((type ?? key ?? tenant ?? time ?? keyFrom) === undefined) return format;
   const contentOf = (
     received: Pick<Received, "bytes" | "headers"> & Partial<Pick<Received, "origin">>,
     delivery?: RawDelivery,
@@ -124,7 +144,11 @@ export function withParts(
     };
   };
   const place = (items: readonly ReadItem[], delivery: RawDelivery): readonly ReadItem[] =>
-    mapReceived(explained(items, places), (one) => readParts(one, contentOf(one, delivery), places));
+    mapReceived(explained(items, places), (one) =>
+      isUndecoded(one)
+        ? afterDecoding(one, (decoded) => place(decoded, delivery))
+        : readParts(one, contentOf(one, delivery), places),
+    );
   return {
     ...mapFormat(format, place),
     settings: format.settings ?? ((tenant ?? time) && JSON.stringify([tenant?.name, time?.name])),
@@ -136,7 +160,7 @@ export function withParts(
       findsTenant: true,
       identifiedBy: { ...identifiedBy(format), tenant: tenant.recordedAs },
     }),
-    ...(key && { findsKey: true }),
+    ...((key ?? keyFrom) && { findsKey: true }),
     ...(type && {
       typeOf: (stored) => textOf(type.text({ ...contentOf(stored), document: () => parsePayload(stored) })),
     }),
@@ -180,9 +204,10 @@ function tenantPlace(from: PartOptions["tenantFrom"]): Place | undefined {
   return refuseOption("tenantFrom must be either { path } or { header }", from);
 }
 
-function explained(items: readonly ReadItem[], { key, time }: Places): readonly ReadItem[] {
-  if ((key ?? time) === undefined) return items;
-  const named = (why: Why): Why => ({ ...why, key: key?.name ?? why.key, time: time?.name ?? why.time });
+function explained(items: readonly ReadItem[], { key, time, keyFrom }: Places): readonly ReadItem[] {
+  if ((key ?? time ?? keyFrom) === undefined) return items;
+  const keyOf = (why: Why): string => (keyFrom ? `keyFrom, or else ${why.key}` : (key?.name ?? why.key));
+  const named = (why: Why): Why => ({ ...why, key: keyOf(why), time: time?.name ?? why.time });
   return items.map((item) => (item.kind === "ignored" ? item : { ...item, why: named(item.why) }));
 }
 
@@ -200,7 +225,14 @@ function readParts(received: Received, content: Content, places: Places): Receiv
   if (wrong !== undefined) return withFound(reject(received, wrong), found);
   const message = changeMessage(received, { ...found, tenant: found.tenant ?? received.tenant });
   if (isRejected(message)) return message;
-  return places.time === undefined ? message : readSentTime(message, content, places.time);
+  const timed = places.time === undefined ? message : readSentTime(message, content, places.time);
+  return places.keyFrom === undefined || isRejected(timed) ? timed : withComputedKey(timed, places.keyFrom);
+}
+
+function withComputedKey(message: Message, keyFrom: KeyFrom): Received {
+  const key = computedKey(keyFrom, message);
+  if (isFault(key)) return reject(message, key);
+  return key === message.key ? message : changeMessage(message, { key });
 }
 
 const missingTenant = (place: Place | undefined, found: unknown, content: Content): Fault | undefined =>

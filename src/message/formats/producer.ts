@@ -37,8 +37,8 @@ export interface NamedProducer {
 export const producerRules: OptionRules<ProducerOption> = { ...partRules, producer: anything };
 
 /** Checks the options of a format for webhooks. Throws `invalid-option`. */
-export function checkProducerOption(format: string, options: ProducerOption): void {
-  checkOptions(`${format}: `, options, producerRules);
+export function checkProducerOption(format: string, options: ProducerOption, ownRules?: object): void {
+  checkOptions(`${format}: `, options, { ...producerRules, ...ownRules });
   checkName(options.producer ?? undefined);
 }
 

@@ -14,6 +14,7 @@ export type { IdRule } from "./header-value.ts";
 export type { IdentifiedBy } from "./identified-by.ts";
 export type { ProducerAliases } from "../producer-aliases.ts";
 export { json, type JsonOptions } from "./json.ts";
+export type { ModeOption } from "./modes.ts";
 export type { PartOptions } from "./parts.ts";
 export type { ProducerOption, RequiredProducer } from "./producer.ts";
 export { rabbitmq } from "./rabbitmq.ts";

@@ -3,6 +3,10 @@ import { inHeader } from "../formats/identified-by.ts";
 import { headerValue, optionalHeader } from "../formats/header-value.ts";
 import { firstId, readHeaders } from "../formats/id-in-header.ts";
 import { checkProducerOption, type ProducerOption } from "../formats/producer.ts";
+import { eventIn, type Mode, type ModeOption } from "../formats/modes.ts";
+import type { Message } from "../message.ts";
+import { property } from "../property.ts";
+import { aFlag } from "../../util/options/option-rules.ts";
 import { withParts } from "../formats/parts.ts";
 import type { SenderDefinition } from "./sender.ts";
 import { anyMatches, hmac } from "./signatures.ts";
@@ -43,6 +47,20 @@ export const shopify: SenderDefinition = {
 /** An edit of an order and an inventory level have no `id` at the top. */
 const shopifyObjects = ["/id", "/order_edit/order_id", "/inventory_item_id", "/admin_graphql_api_id"];
 
+const isTest = (object: unknown): boolean => property(object, "test") === true;
+
+/**
+ * A live shop can take test orders, and its admin can send a sample. A refund says so only in its transactions. `test: false` does not
+ * prove that an event is live, because a development store has such orders too.
+ */
+function modeOf(message: Message): Mode | undefined {
+  const event = eventIn(message);
+  const transactions = property(event, "transactions");
+  const isTestRefund = Array.isArray(transactions) && transactions.length > 0 && transactions.every(isTest);
+  const isSample = optionalHeader(message.headers, "x-shopify-test") === "true";
+  return isTest(event) || isTestRefund || isSample ? "stray-test" : undefined;
+}
+
 /**
  * Shopify webhooks. `X-Shopify-Webhook-Id` stays the same on retries. `X-Shopify-Event-Id` would be wrong: several
  * subscriptions share it, so the second one's delivery would be dropped.
@@ -50,8 +68,8 @@ const shopifyObjects = ["/id", "/order_edit/order_id", "/inventory_item_id", "/a
  * The default producer is the shop's domain. The key is the object's `id`: the order's for an order edit, and the item's
  * for an inventory level.
  */
-export function shopifyFormat(options: ProducerOption = {}): Format {
-  checkProducerOption("shopify", options);
+export function shopifyFormat(options: ProducerOption & ModeOption = {}): Format {
+  checkProducerOption("shopify", options, { livemode: aFlag });
   const why: Why = {
     identity:
       "the X-Shopify-Webhook-Id header in the shop's name; X-Shopify-Event-Id is shared by several subscriptions",
@@ -66,6 +84,7 @@ export function shopifyFormat(options: ProducerOption = {}): Format {
       producer: options.producer ?? inHeader("x-shopify-shop-domain"),
     },
     findsKey: true,
+    modes: { vendor: "shopify", livemode: options.livemode, modeOf },
     idsPerEndpoint: true,
     identityHeaders: ["x-shopify-webhook-id", "x-shopify-shop-domain"],
     read(delivery) {

@@ -4,6 +4,10 @@ import { jsonParts } from "../json-parts.ts";
 import { isFault, malformed, refused, type Format, type Why } from "../formats/format.ts";
 import { eventId } from "../formats/json-field.ts";
 import { checkProducerOption, type ProducerOption } from "../formats/producer.ts";
+import { eventIn, type Mode, type ModeOption } from "../formats/modes.ts";
+import type { Message } from "../message.ts";
+import { property, propertyText } from "../property.ts";
+import { aFlag } from "../../util/options/option-rules.ts";
 import { noted } from "../formats/notes.ts";
 import { readTimed } from "../formats/timed.ts";
 import { withParts } from "../formats/parts.ts";
@@ -47,12 +51,13 @@ const why: Why = {
  *
  * The default producer is `stripe`, and the key is `data.object.id`.
  */
-export function stripeFormat(options: ProducerOption = {}): Format {
-  checkProducerOption("stripe", options);
+export function stripeFormat(options: ProducerOption & ModeOption = {}): Format {
+  checkProducerOption("stripe", options, { livemode: aFlag });
   return withParts(options, {
     name: "stripe",
     identifiedBy: { id: inField("/id"), producer: options.producer ?? "stripe" },
     findsKey: true,
+    modes: { vendor: "stripe", livemode: options.livemode, modeOf },
     // It counts the deliveries of the event that are still open.
     fingerprint: { by: "json", except: ["/pending_webhooks"] },
     read(delivery) {
@@ -75,6 +80,15 @@ export function stripeFormat(options: ProducerOption = {}): Format {
       return noted(items, { otherPayloads: () => withOtherCounts(readJson(body) as JsonDocument) });
     },
   });
+}
+
+/** Stripe sends the test events of connected accounts to the live endpoint too (docs.stripe.com/connect/webhooks). */
+function modeOf(message: Message): Mode | undefined {
+  const event = eventIn(message);
+  const livemode = property(event, "livemode");
+  if (livemode !== false) return livemode === true ? "live" : undefined;
+  const isThin = property(event, "object") === "v2.core.event";
+  return propertyText(event, isThin ? "context" : "account") ? "stray-test" : "test";
 }
 
 const mostPendingWebhooks = 20;
