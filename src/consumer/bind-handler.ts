@@ -1,7 +1,7 @@
 import { InboxError } from "../errors.ts";
 import type { Answer } from "../inbox/calls/answers.ts";
 import { rollsBack, statementsOf, type HandlerContext, type MessageHandler } from "../inbox/handler.ts";
-import { Refused } from "../inbox/failure/failure.ts";
+import { isRedirect, Refused } from "../inbox/failure/failure.ts";
 import { slipIn } from "../inbox/handlers/dropped-work.ts";
 import { isNotTaken, notTakenResult } from "../inbox/handlers/ignoring.ts";
 import { notesOf } from "../message/create-message.ts";
@@ -23,6 +23,8 @@ export interface Binding {
   readonly listed: KeptParts;
   /** Whether a response with a status from 300 to 499 commits. That is the final answer to a request with an Idempotency-Key. */
   readonly commitsRefusal: boolean;
+  /** Whether a redirect commits, because the route says so. */
+  readonly commitsRedirect?: boolean | undefined;
   /** Whether a response is the result of a call, such as `process`. */
   readonly returnsResponse: boolean;
   /** Whether a waiting request is for this handler. */
@@ -82,7 +84,7 @@ export const bindBatch =
 /** Throws if the result is a destination's answer, or a response which says that the handler has failed. */
 function readResult(
   value: unknown,
-  { commitsRefusal, returnsResponse }: Binding,
+  { commitsRefusal, commitsRedirect, returnsResponse }: Binding,
   isOfCall: boolean,
 ): unknown {
   if (isAnswer(value))
@@ -96,7 +98,8 @@ function readResult(
     const text = `A handler returned a response with status ${status}, so nothing is committed. Throw an error instead, so that the log shows the cause.`;
     throw new InboxError("handler-failed", text);
   }
-  if (status > 299 && !commitsRefusal) throw new Refused(value);
+  const commits = status < 300 || commitsRefusal || (commitsRedirect === true && isRedirect(status));
+  if (!commits) throw new Refused(value);
   return returnsResponse && isOfCall ? value : undefined;
 }
 

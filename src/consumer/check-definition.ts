@@ -7,6 +7,7 @@ import { showValue } from "../util/show-value.ts";
 import { checkOptions, checkValues } from "../util/options/option-rules.ts";
 import { nearName, refuseUnknownNames } from "../util/options/unknown-names.ts";
 import { sendersOf } from "../webhooks/http-options.ts";
+import { checkIgnoredStatus } from "./check-ignored-status.ts";
 import { readDeadLetters } from "./dead-letters.ts";
 import {
   consumerRules,
@@ -49,6 +50,7 @@ export function checkDefinition(definition: ConsumerDefinition): void {
     retentionFrom(definition.retention);
   }
   checkEach("routes", routes, checkRoute);
+  checkEach("routes", routes, (_, route) => checkIgnoredStatus(route, definition));
   checkEach("routes", routes, (_, { history }) => void historyWindow(history, definition.retention));
   checkEach("destinations", destinations, checkDestination);
   checkEach("destinations", destinations, (_, destination) => checkRouteNames(definition, destination));

@@ -9,6 +9,23 @@ export type Validation<Data> =
   | { readonly ok: true; readonly data: Data }
   | { readonly ok: false; readonly error: InboxError; readonly issues: readonly string[] };
 
+/** What a schema has found at one place of a payload, without the value. */
+export interface Issue {
+  readonly path: readonly (string | number)[];
+  readonly message: string;
+}
+
+/** The error of a payload that does not fit its schema. */
+export class InvalidPayload extends InboxError {
+  declare readonly issues: readonly Issue[];
+
+  constructor(text: string, issues: readonly Issue[]) {
+    super("invalid-payload", text);
+    // Not enumerable, because the text has them already.
+    Object.defineProperty(this, "issues", { value: issues, configurable: true });
+  }
+}
+
 const maxIssues = 10;
 const maxIssueCharacters = 200;
 
@@ -42,12 +59,13 @@ function toValidation<Data>(
   if (!result.issues) return { ok: true, data: result.value };
   const issues = describeIssues(result.issues, input);
   const text = `The payload of message ${showValue(message.id)} of ${showValue(message.producer)} does not fit the schema: ${issues.join("; ")}`;
-  return { ok: false, error: new InboxError("invalid-payload", text), issues };
+  const listed = result.issues.slice(0, maxIssues).map((issue) => readIssue(issue, input));
+  return { ok: false, error: new InvalidPayload(text, listed), issues };
 }
 
 /** Says what a schema has found, shortened and without the values of `input`. */
 export function describeIssues(all: readonly StandardSchemaV1.Issue[], input: unknown): readonly string[] {
-  const issues = all.slice(0, maxIssues).map((issue) => describeIssue(issue, input));
+  const issues = all.slice(0, maxIssues).map((issue) => describeIssue(readIssue(issue, input)));
   const more = all.length - issues.length;
   return more > 0 ? [...issues, `and ${more} more`] : issues;
 }
@@ -56,15 +74,22 @@ export function describeIssues(all: readonly StandardSchemaV1.Issue[], input: un
 function withoutValue(message: string, value: unknown): string {
   if (typeof value !== "string" && typeof value !== "number") return message;
   const quoted = JSON.stringify(value);
-  // A shorter value could be part of a word or a limit.
-  return quoted.length < 4 ? message : message.replaceAll(quoted, "***").replaceAll(`'${value}'`, "***");
+  // A shorter value could be part of a word or a limit, so it goes only where Valibot and ArkType put it.
+  if (quoted.length < 4)
+    return message.replace(new RegExp(`(?<=received |\\(was )${RegExp.escape(quoted)}(?=\\)?$)`), "***");
+  return message.replaceAll(quoted, "***").replaceAll(`'${value}'`, "***");
 }
 
-function describeIssue(issue: StandardSchemaV1.Issue, input: unknown): string {
-  const path = (issue.path ?? [])
-    .slice(0, 32)
-    .map((segment) => String(typeof segment === "object" ? segment.key : segment));
-  const message = withoutValue(issue.message, path.reduce(property, input));
-  const text = path.length === 0 ? message : `${path.join(".")}: ${message}`;
-  return printable(text.length > maxIssueCharacters ? `${text.slice(0, maxIssueCharacters)}...` : text);
+function readIssue(issue: StandardSchemaV1.Issue, input: unknown): Issue {
+  const keys = (issue.path ?? []).slice(0, 32).map((part) => (typeof part === "object" ? part.key : part));
+  return {
+    path: keys.map((key) => (typeof key === "number" ? key : shortened(String(key)))),
+    message: shortened(withoutValue(issue.message, keys.map(String).reduce(property, input))),
+  };
 }
+
+const describeIssue = ({ path, message }: Issue): string =>
+  printable(shortened(path.length === 0 ? message : `${path.join(".")}: ${message}`));
+
+const shortened = (text: string): string =>
+  text.length > maxIssueCharacters ? `${text.slice(0, maxIssueCharacters)}...` : text;

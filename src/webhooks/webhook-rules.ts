@@ -62,6 +62,11 @@ export const webhookRules: OptionRules<WebhookOptions> = {
   verify: Object.assign(checkVerify, { rules: schemeRules }),
   principal: aFunction,
   keepFailed: aFlag,
+  ignoredStatus: mustBe(
+    "a status from 200 to 299, or from 400 to 499",
+    (status) => Number.isInteger(status) && [2, 4].includes(Math.floor((status as number) / 100)),
+  ),
+  redirectsCommit: aFlag,
   storeAfterMs: aWholeNumber(1, dayMs),
   settledStatus: aWholeNumber(200, 299),
   maxBodyBytes: aWholeNumber(1, 1_073_741_824),

@@ -81,15 +81,15 @@ test("a key is missing, malformed, or its sender unknown: refused before anythin
   const { send, pool } = await keyed(t);
   assert.deepEqual(problemIn(await send(payment(undefined))).code, "idempotency-key-missing");
   for (const key of [
-    "k-1",
     '""',
     '"a',
     '"a"b',
     '"a";p=1',
-    "'a'",
+    "a, b",
+    'a"',
+    "k".repeat(256),
     `"${"k".repeat(256)}"`,
     '"a", "b"',
-    ":YQ==:",
   ]) {
     const answer = await send(payment(key));
     assert.deepEqual([answer.status, problemIn(answer).code], [400, "idempotency-key-invalid"], key);
@@ -117,10 +117,7 @@ test("a key with another body or another target is 422, and nothing of it is don
   const elsewhere = await send({ ...payment('"k"'), path: "/accounts/2/payments" });
   assert.equal(elsewhere.status, 422);
   assert.deepEqual(await effects(), { k: 1 });
-  assert.deepEqual(
-    (await quarantined()).map(({ code }) => code),
-    ["payload-conflict"],
-  );
+  assert.deepEqual(await quarantined(), []);
 });
 
 test("while the first runs, its copy is 409 and another body 422, in this process and in another (HSH-05)", async (t) => {

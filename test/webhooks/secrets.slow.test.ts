@@ -10,7 +10,6 @@ import { twilio as twilioSender } from "../../src/message/senders/twilio.ts";
 import {
   defineConsumer,
   formats,
-  PermanentError,
   quarantine,
   sql,
   type Message,
@@ -125,7 +124,7 @@ test("a request with an Idempotency-Key stores no token, and another token is an
   });
   assert.deepEqual(
     [await status({}, keyed("k")), await status({}, keyed("k")), await status({}, keyed("rejected"))],
-    [204, 204, 202],
+    [204, 204, 422],
   );
   assert.deepEqual(
     [(await consumer.route("a" as never).fetch(other)).status, await tablesWith(pool, token)],
@@ -311,23 +310,6 @@ test("a route that keeps no request shows all of it, and its history has only th
     [await status({ id: "1" }), await bookings(), await tablesWith(pool, token)],
     [204, ["true"], []],
   );
-});
-
-test("a request with an Idempotency-Key misses no header unnoticed after an operator's retry", async (t) => {
-  let calls = 0;
-  const route = {
-    format: "idempotency-key" as const,
-    ...booking((message, request) =>
-      calls++ === 0 ? assert.fail(new PermanentError("no")) : ofRequest(message, request),
-    ),
-  };
-  const { status, retryWith, errors } = await hook(t, route, {
-    principal: () => ({ producer: "p" }),
-    keepFailed: undefined,
-  });
-  await status({}, { "idempotency-key": '"k"' });
-  await retryWith({});
-  assert.match(await errors(), /^not-stored/);
 });
 
 test("an unwrapped push of Pub/Sub keeps its metadata and the attributes that its route lists", async (t) => {

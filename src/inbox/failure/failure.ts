@@ -25,11 +25,11 @@ export interface Failure {
 export class Refused extends InboxError {
   readonly response: Response;
 
-  constructor(response: Response) {
-    super(
-      "handler-failed",
-      `The handler has answered with the status ${response.status}, so nothing is committed.`,
-    );
+  constructor(
+    response: Response,
+    text = `The handler has answered with the status ${response.status}, so nothing is committed.`,
+  ) {
+    super("handler-failed", text);
     // Not enumerable, so that no logger prints it.
     this.response = response;
     Object.defineProperty(this, "response", { enumerable: false });
@@ -38,6 +38,25 @@ export class Refused extends InboxError {
 
 /** Whether a handler has returned or thrown such a response. */
 export const isRefusal = (error: unknown): error is Refused => error instanceof Refused;
+
+/** Returns the refusal that a handler has returned or thrown, if any. A response with a URL is that of a service which the handler has called. */
+export function refusalIn(thrown: unknown): Refused | undefined {
+  if (isRefusal(thrown)) return thrown;
+  const refuses =
+    thrown instanceof Response && thrown.url === "" && thrown.status > 299 && thrown.status < 500;
+  return refuses ? new Refused(thrown) : undefined;
+}
+
+/** Whether a status sends the caller on to another page. */
+export const isRedirect = (status: number): boolean => status > 299 && status < 400 && status !== 304;
+
+/** Takes the place of a redirect whose handler has written. A browser would go on to a page that reports work which was rolled back. */
+export const undoneRedirect = (): Refused =>
+  new Refused(
+    new Response(null, { status: 500 }),
+    "The handler has written and then answered with a redirect, so nothing is committed, and the caller gets 500. " +
+      "If the redirect means success, return it, and add redirectsCommit: true to the route's webhook. Otherwise redirect before the first write.",
+  );
 
 /** The database answers, but has refused an entry in quarantine together with its dead letter. */
 export class LetterRefused extends Error {

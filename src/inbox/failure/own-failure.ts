@@ -12,9 +12,10 @@ import type { Item } from "../item.ts";
 import { waitsInLane } from "../key-order.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Facts, Setback } from "../path/steps.ts";
+import { storesNothing } from "../stored-webhooks/webhook-rules.ts";
 import type { Keeper } from "../worker/keeper.ts";
 import { asError, type ErrorKind } from "./classify-error.ts";
-import { causeOf, Refused, type Failure } from "./failure.ts";
+import { causeOf, refusalIn, type Failure } from "./failure.ts";
 
 type Alone = Extract<Setback, { readonly errorKind: ErrorKind }>;
 
@@ -23,11 +24,13 @@ export async function examineAlone(context: LaneContext, setback: Alone): Promis
   const { batch, error } = setback;
   const item = batch[0]!;
   if (listened("failed") && !isRetryIn(error)) publishFailure(context, item, error);
+  if (item.request?.arrival?.source === item.source) item.request.refusal = refusalIn(error);
   await context.witness?.close();
   const { kind } = context.settings.protect;
   const judging = { ...setback, at: "judging" } as const;
   const isUnclaimed = item.pending === undefined && (kind === "versions" || kind === "idempotent");
-  return isUnclaimed ? { trouble: "unclaimed", batch, ifNew: judging } : judging;
+  // Only a message that may have to wait needs a place in the ledger.
+  return isUnclaimed && !storesNothing(item) ? { trouble: "unclaimed", batch, ifNew: judging } : judging;
 }
 
 function publishFailure(
@@ -88,10 +91,7 @@ function failureOf(thrown: unknown, kind: ErrorKind): Failure {
   }
   const code = thrown instanceof InboxError ? thrown.code : "handler-failed";
   const counts = kind === "failure" || kind === "permanent";
-  // A response with a URL is that of a service which the handler has called.
-  const refuses =
-    thrown instanceof Response && thrown.url === "" && thrown.status > 299 && thrown.status < 500;
-  const error = refuses ? new Refused(thrown) : asError(thrown);
+  const error = refusalIn(thrown) ?? asError(thrown);
   return { error, code, counts, permanent: kind === "permanent", afterMs: undefined };
 }
 

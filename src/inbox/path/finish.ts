@@ -1,4 +1,5 @@
 // The last step of a message: counts it, logs it, and answers the caller, the broker and the copies. It decides nothing.
+import { ignoresMessage } from "../handlers/ignoring.ts";
 import type { Item } from "../item.ts";
 import { leave, leaveFollowers } from "../key-order.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -7,6 +8,7 @@ import { isFromOutbox } from "../../store/queue/earlier-messages.ts";
 import { beforeHandler } from "../../store/queue/unapplied.ts";
 import { announce } from "../report/announce.ts";
 import { notBegun } from "../run/acknowledgements.ts";
+import { storesNothing } from "../stored-webhooks/webhook-rules.ts";
 import type { Ending } from "./steps.ts";
 
 /** Gives an item its outcome. Throws if it already has one, which is a bug in the inbox. */
@@ -36,6 +38,9 @@ export function finishAll(context: LaneContext, endings: readonly Ending[]): voi
 export function passOutcome(context: LaneContext, item: Item, processed: Processed): void {
   // It holds no key, so only this keeps the next message of its kind from passing it.
   if (isFromOutbox(item) && processed.outcome !== "applied") leaveFollowers(context, item);
+  if (storesNothing(item))
+    item.request!.isIgnored =
+      item.ignoring === true || ignoresMessage(context.settings.route.handler, item.message);
   item.onSettled(processed, item);
   context.inFlight.leave(context, item, processed);
 }

@@ -167,6 +167,10 @@ async function claimId(context: LaneContext, item: Item, ifNew: Setback): Promis
   await freeIdOf(context, item);
   const { known = [], doubtful: [doubtful] = [] } =
     (await peekAtClaims(context, [item], claimByIdOrCopy)) ?? {};
+  const refusal = item.request?.refusal;
+  // A duplicate that has waited for this delivery finds the status there.
+  if (known.length > 0 && refusal !== undefined)
+    await noteRefusal(context.store, [item.digest], refusal.response.status);
   if (known.length > 0) return { endings: knownEndings(context, known) };
   return { step: doubtful === undefined ? ifNew : stepInDoubt(doubtful, { step: ifNew }) };
 }

@@ -3,7 +3,7 @@ import { isRejected, type Message, type Received } from "../../message/message.t
 import type { Arrival } from "../../message/stored-webhook.ts";
 import type { Unapplied } from "../../store/queue/unapplied.ts";
 import type { Processed } from "../../message/outcome.ts";
-import type { Failure } from "../failure/failure.ts";
+import type { Failure, Refused } from "../failure/failure.ts";
 import type { OpenRequest } from "./open-request.ts";
 
 /** Keeps the messages of one call from overtaking stored webhooks with their keys. */
@@ -45,6 +45,10 @@ export class RequestState {
   // The inbox sets these.
   /** How its handler has failed. */
   failedWith: Pick<Failure, "code" | "counts"> | undefined;
+  /** Its handler's refusal. The outcome may lack that error, as when an earlier delivery is in quarantine. */
+  refusal: Refused | undefined;
+  /** Whether it is a question that no handler has taken. */
+  isIgnored = false;
   /** How the last try to store it has ended. */
   storing: Processed | undefined;
 }

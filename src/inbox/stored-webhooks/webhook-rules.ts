@@ -1,4 +1,5 @@
 // Once a receiver has answered 2xx, the inbox owes a webhook what its sender would have done: days of retries, and no wait for later webhooks.
+import { codeOf } from "../../errors.ts";
 import { notesOf } from "../../message/create-message.ts";
 import type { Message } from "../../message/message.ts";
 import { headersToStore, noRequest, requestHeader, storedRequestOf } from "../../message/stored-webhook.ts";
@@ -23,17 +24,19 @@ export const mayBeStored = ({ line, isAmongWebhooks }: Item): boolean =>
   line !== undefined || isAmongWebhooks;
 
 /**
- * Whether a request may neither wait nor go to quarantine. With AS4 or an Idempotency-Key, that holds only for a refusal. A handler may pass
- * its webhook on to another route, which stores it as usual.
+ * Whether a request may neither wait nor go to quarantine. With AS4, that holds only for a refusal. A handler may pass
+ * its message on to another route, which stores it as usual.
  */
 export const storesNothing = ({ request, source }: Item, error?: unknown): boolean =>
-  request?.webhook === undefined
-    ? request?.exchange !== undefined && isRefusal(error)
-    : request.isQuestion && request.webhook.source === source;
+  request?.arrival?.source === source &&
+  (request.isQuestion || (request.webhook === undefined && isRefusal(error)));
 
-/** Whether a handler has said no to a caller that has asked. That is an answer, and not a sign of trouble. */
+const callersMistakes = ["invalid-payload", "malformed", "payload-conflict"];
+
+/** Whether a caller that has asked gets a no, from the handler or for its own mistake. That is an answer, and not a sign of trouble. */
 export const isAnsweredNo = (item: Item, error: Error): boolean =>
-  storesNothing(item, error) && isRefusal(error);
+  storesNothing(item, error) &&
+  (isRefusal(error) ? error.response.status < 500 : callersMistakes.includes(codeOf(error)));
 
 /** Whether a message comes from the waiting queue, and nothing says that it reached its route without a request. */
 export const mayHaveBeenRequest = (message: Message): boolean =>

@@ -1,11 +1,13 @@
 import { randomUUID } from "node:crypto";
 import type { Answer } from "../../inbox/calls/answers.ts";
-import { ensureRequestState } from "../../inbox/stored-webhooks/request-state.ts";
+import { isRedirect } from "../../inbox/failure/failure.ts";
+import { ensureRequestState, requestStateOf } from "../../inbox/stored-webhooks/request-state.ts";
 import { isRejected, type Message, type Received, type RejectedMessage } from "../../message/message.ts";
 import { senderIn } from "../../message/senders/sender.ts";
 import { noteExchange } from "../exchange.ts";
 import type { ReceiverSettings, VerifiedRequest } from "../http-options.ts";
-import { processKeeping } from "./keep-answer.ts";
+import { ignoredResponse, isSkipped } from "./ignored-response.ts";
+import { processKeeping, type KeepOptions } from "./keep-answer.ts";
 import { combinedResponse, isDone, outcomeResponse } from "./outcome-response.ts";
 import { Refusal } from "./problem.ts";
 import { refusalResponse } from "./refusal-response.ts";
@@ -23,7 +25,10 @@ export function answerMessages(
 ): Response | Promise<Response> {
   const { settings } = verified;
   const [first] = messages;
-  if (first === undefined) return new Response(null, { status: settings.settledStatus ?? 204 });
+  if (first === undefined)
+    return settings.tellsIgnored
+      ? ignoredResponse(verified)
+      : new Response(null, { status: settings.settledStatus ?? 204 });
   refuseUnreadable(messages, settings);
   if (messages.length > 1) return answerBatch(messages, verified);
   if (isRejected(first)) return answerRejected(first, verified);
@@ -54,23 +59,47 @@ function refuseUnreadable(messages: readonly Received[], { format, isQuestion }:
 async function answerOne(message: Message, verified: VerifiedRequest): Promise<Response> {
   const { settle, settings, options } = verified;
   let stored: Answer | undefined;
+  const proof = proofOf(message, verified);
   const [processed] = await settle([message], async (call) => {
-    const answered = await processKeeping(message, verified, { call });
+    const answered = await processKeeping(message, verified, { ...proof, call });
     stored = answered.answer;
     return [answered.processed];
   });
-  const refusal = isDone(processed!) ? undefined : await refusalResponse([message], [processed!], verified);
-  if (refusal !== undefined) return refusal;
-  if (processed!.outcome === "duplicate") stored ??= await options.engine.answers.find(message);
+  if (!isDone(processed!)) {
+    const refusal = await refusalResponse([message], [processed!], verified);
+    return refusal ?? outcomeResponse(processed!, settings.settledStatus);
+  }
+  if (proof !== undefined && requestStateOf(message)?.isIgnored !== true) {
+    stored ??= await options.engine.answers.find(message);
+    if (stored?.request !== proof.requestLine) return ignoredResponse(verified);
+  } else if (isSkipped(message, processed!, settings)) {
+    // A function around `byType` may have answered by itself.
+    if (stored === undefined || settings.ignoredStatus !== undefined) return ignoredResponse(verified);
+  } else if (processed!.outcome === "duplicate") stored ??= await options.engine.answers.find(message);
   if (stored !== undefined) return responseOf(forSender(stored, verified));
   const respond = (): Response => outcomeResponse(processed!, settings.settledStatus);
   const isShared = processed!.outcome === "applied" && verified.request instanceof ServedRequest;
   return isShared ? sharedResponses.getOrInsertComputed(settings, respond) : respond();
 }
 
+/**
+ * To `versions()`, any message with the applied version is a duplicate, although its body may never have been applied. If its caller must
+ * not get a 2xx then, each response is stored with a hash of its request.
+ */
+function proofOf(
+  message: Message,
+  { settings, options: { engine } }: VerifiedRequest,
+): KeepOptions | undefined {
+  if (!engine.answers.goesByVersion || (settings.ignoredStatus ?? 0) < 400) return undefined;
+  const requestLine = engine.answers.markOf(message, "").body;
+  const fallback = async () => ({ ...emptyAnswer(requestLine), status: settings.settledStatus ?? 204 });
+  return { requestLine, fallback, isOptional: true };
+}
+
 /** A sender repeats a webhook until it gets the status that it counts as delivered. */
 function forSender(stored: Answer, { options, settings }: VerifiedRequest): Answer {
-  if (senderIn(options) === undefined) return stored;
+  if (senderIn(options) === undefined || (options.redirectsCommit && isRedirect(stored.status)))
+    return stored;
   const { settledStatus, source } = settings;
   if (stored.status > 299) {
     options.engine.log.warnOnce(

@@ -17,6 +17,8 @@ export interface KeepOptions {
   readonly mark?: RequestMark;
   /** Returns the response to store if the handler returns none. Default: nothing is stored then. */
   readonly fallback?: () => Promise<Answer>;
+  /** Whether the fallback is stored only for a message that a handler takes. */
+  readonly isOptional?: boolean;
   /** Whether the fallback is stored even if the handler returns a response. */
   readonly ignoresResponse?: boolean;
 }
@@ -31,12 +33,12 @@ export interface Answered {
 export async function processKeeping(
   message: Message,
   { request, options: { engine }, settings }: VerifiedRequest,
-  { requestLine = "", mark, fallback, ignoresResponse, call }: KeepOptions = {},
+  { requestLine = "", mark, fallback, isOptional, ignoresResponse, call }: KeepOptions = {},
 ): Promise<Answered> {
   const keeping: Keeping = {
     answers: engine.answers,
     mark,
-    isRequired: fallback !== undefined,
+    isRequired: fallback !== undefined && isOptional !== true,
     answerFor: (response) =>
       response === undefined || ignoresResponse === true
         ? fallback?.()

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { hasCode } from "../../errors.ts";
 import type { Answer, RequestMark } from "../../inbox/calls/answers.ts";
 import type { Message } from "../../message/message.ts";
 import { countTurnedAway } from "../count-requests.ts";
@@ -7,14 +8,14 @@ import { processKeeping } from "./keep-answer.ts";
 import { outcomeResponse } from "./outcome-response.ts";
 import { problemResponse } from "./problem.ts";
 import { refusalResponse } from "./refusal-response.ts";
-import { emptyAnswer, responseOf } from "./stored-response.ts";
+import { anyRequest, emptyAnswer, responseOf } from "./stored-response.ts";
 
 /**
  * Answers requests with an Idempotency-Key.
  *
- * A duplicate gets the first response, with `Idempotent-Replayed: true`. Unlike a webhook, a request that cannot be read
- * gets 400, a conflict 422, and a request whose first delivery is still running 409. A failed handler gives 500. A pause,
- * `retryIn` or too long a wait gives 503.
+ * A duplicate gets the first response, with `Idempotent-Replayed: true`. No request is stored for later. A conflict, an invalid
+ * body or a permanent error gives 422, and a request whose first delivery is still running gets 409. A failed handler gives 500.
+ * A pause or `retryIn` gives 503.
  */
 export class KeyedRequests {
   /** The requests that this process is handling, by identity. */
@@ -52,27 +53,16 @@ async function answerFirst(
   await countTurnedAway(verified.options.engine, [message], [processed]);
   if (answer !== undefined) return responseOf(answer);
   const { answers } = verified.options.engine;
-  switch (processed.outcome) {
-    case "conflict":
-      return reused();
-    // Another process is handling the key. If its request is different, this one will never succeed.
-    case "busy":
-      return (await answers.isOtherRunning(mark)) ? reused() : inUse();
-    case "duplicate":
-    case "stored": {
-      const stored = await answers.find(message);
-      if (stored === undefined) return outcomeResponse(processed);
-      // The same body for another URL or method is another operation. Earlier releases have stored the line itself.
-      if (stored.request !== hashed && stored.request !== requestLine) return reused();
-      return responseOf(stored, { "idempotent-replayed": "true" });
-    }
-    case "applied":
-    case "superseded":
-    case "failed":
-    case "late":
-    case "rejected":
-      return (await refusalResponse([message], [processed], verified)) ?? outcomeResponse(processed);
-  }
+  if (hasCode(processed.error, "payload-conflict")) return reused();
+  // Another process is handling the key. If its request is different, this one will never succeed.
+  if (processed.outcome === "busy") return (await answers.isOtherRunning(mark)) ? reused() : inUse();
+  const refusal = await refusalResponse([message], [processed], verified);
+  if (refusal !== undefined) return refusal;
+  const stored = processed.outcome === "duplicate" ? await answers.find(message) : undefined;
+  if (stored === undefined) return outcomeResponse(processed);
+  // The same body for another URL or method is another operation. Earlier releases have stored the line itself.
+  if (![hashed, requestLine, anyRequest].includes(stored.request)) return reused();
+  return responseOf(stored, { "idempotent-replayed": "true" });
 }
 
 const reused = (): Response =>

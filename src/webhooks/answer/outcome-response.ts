@@ -1,7 +1,8 @@
 import { identityDigest } from "../../message/identity.ts";
 import { isRejected, type Received } from "../../message/message.ts";
 import type { Outcome, Processed } from "../../message/outcome.ts";
-import { codeOf } from "../../errors.ts";
+import { InvalidPayload } from "../../message/schema.ts";
+import { causes, codeOf } from "../../errors.ts";
 import { problemResponse } from "./problem.ts";
 
 // Temporary errors that are not the fault of the message or the handler.
@@ -39,7 +40,10 @@ export function outcomeResponse(
     return problemResponse({ status: 503, code: "try-again", title, retryAfterMs: retryAfterMs ?? 1_000 });
   }
   const title = "The message could not be handled.";
-  if (lasting.includes(codeOf(error))) return problemResponse({ status: 422, code: codeOf(error), title });
+  if (lasting.includes(codeOf(error))) {
+    const issues = [...causes(error)].find((cause) => cause instanceof InvalidPayload)?.issues;
+    return problemResponse({ status: 422, code: codeOf(error), title, issues });
+  }
   return problemResponse({ status: 500, code: "handler-failed", title, retryAfterMs: retryAfterMs ?? 1_000 });
 }
 

@@ -1,3 +1,5 @@
+import type { Issue } from "../../message/schema.ts";
+
 /** An error for the caller (RFC 9457). It never quotes the request or an internal error. */
 export interface Problem {
   readonly status: number;
@@ -5,6 +7,8 @@ export interface Problem {
   readonly code: string;
   readonly title: string;
   readonly detail?: string | undefined;
+  /** What the route's schema has found in the body. */
+  readonly issues?: readonly Issue[] | undefined;
   /** Milliseconds after which to try again. */
   readonly retryAfterMs?: number | undefined;
   readonly headers?: Readonly<Record<string, string>> | undefined;
@@ -19,9 +23,10 @@ export class Refusal extends Error {
   }
 }
 
-export function problemResponse({ status, code, title, detail, retryAfterMs, headers }: Problem): Response {
+export function problemResponse(problem: Problem): Response {
+  const { status, code, title, detail, issues, retryAfterMs, headers } = problem;
   const retry = retryAfterMs === undefined ? {} : { "retry-after": String(retryAfterSeconds(retryAfterMs)) };
-  return new Response(JSON.stringify({ type: "about:blank", title, status, code, detail }), {
+  return new Response(JSON.stringify({ type: "about:blank", title, status, code, detail, issues }), {
     status,
     headers: {
       "content-type": "application/problem+json",

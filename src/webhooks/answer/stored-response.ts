@@ -24,6 +24,9 @@ export async function storedResponse(response: Response, request: string, maxByt
   return { request, status, headers, body: await bodyOf(response, maxBytes) };
 }
 
+/** The `request` of a response that a worker has stored, because it does not know the method and the URL. */
+export const anyRequest = "*";
+
 /** The response if a handler returns none: 204 without a body. */
 export const emptyAnswer = (request: string): Answer => ({
   request,

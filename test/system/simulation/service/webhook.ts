@@ -58,6 +58,8 @@ export function webhookOf(product: Product, setup: Setup): Reading {
   const webhook = {
     ...reading.webhook,
     path: "/http",
+    // Its sender does not need to know that a newer version came first.
+    ...(setup.keepsNothing === true && { ignoredStatus: 204 }),
     ...(setup.storesWebhooks && { storeAfterMs }),
     ...(setup.readsPageToken === true && { keepHeaders: [pageHeader] }),
   };
