@@ -23,8 +23,8 @@ export interface OwnRoute {
   readonly isParallel: boolean;
 }
 
-/** Names the stores in a destination's context: that of the effects, and that of the home schema. */
-export const ownStores: unique symbol = Symbol("own stores");
+/** Names the stores in a destination's context: that of the effects, and that of the home schema. A destination may come from another copy of this package. */
+export const ownStores: unique symbol = Symbol.for("transactional-inbox.own-stores") as never;
 
 /** The context that a relay gives to a destination. */
 export interface ContextWithStores extends DeliveryContext {

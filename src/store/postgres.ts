@@ -8,6 +8,7 @@ import type { Driver, DriverConnection } from "./drivers/driver.ts";
 import { leaveGoneServers } from "./drivers/gone-server.ts";
 import { beginTransaction, notWanted } from "./transaction/lane-transaction.ts";
 import { beginHistories, ownHistories } from "./history/destination-history.ts";
+import { Lookups } from "./lookups/lookups.ts";
 import { ownRoutes } from "./queue/route-names.ts";
 import { raiseSequences } from "./raise-sequences.ts";
 import { createSealer, type PayloadKeys } from "./sealer.ts";
@@ -108,7 +109,8 @@ export function postgres(
     schemas: aText,
   });
   const { wrap } = tuned(options, { wrap: (own: Driver): Driver => own });
-  const driver = wrap(leaveGoneServers(driverFor(pool, { prepare: options.prepare })));
+  const plain = driverFor(pool, { prepare: options.prepare });
+  const driver = wrap(leaveGoneServers({ ...plain, lookups: new Lookups(plain) }));
   const { schema = "inbox" } = options;
   if (typeof schema !== "function") return storeIn(schema, driver, options);
   const { schemas = "*" } = options as ManySchemasOptions;

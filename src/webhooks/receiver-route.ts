@@ -1,4 +1,5 @@
 import type { RouteEngine } from "../inbox/engine.ts";
+import type { Query } from "../message/query.ts";
 import type { KeptParts } from "../message/request-parts.ts";
 import type { WaitingRequests } from "./keep/waiting-requests.ts";
 
@@ -7,6 +8,8 @@ export interface ReceiverRoute {
   readonly engine: RouteEngine;
   /** The parts of a request that the route lists. */
   readonly listed?: KeptParts;
+  /** For `verify` and `principal`. */
+  readonly query?: Query | undefined;
   /** The receiver calls this once, with what the route needs to apply the requests that were stored. */
   attach(stored: WaitingRequests): void;
 }

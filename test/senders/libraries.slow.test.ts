@@ -128,7 +128,13 @@ const ours = async ({ make, secret }: Case, request: Request, url = request.url)
   verifyOf(
     senderIn(make({ secret }))!,
     Date.now,
-  )({ headers: request.headers, body: Buffer.from(await request.clone().text()), url, request });
+  )({
+    headers: request.headers,
+    body: Buffer.from(await request.clone().text()),
+    url,
+    request,
+    query: () => assert.fail("A preset needs no lookup."),
+  });
 
 async function withHeader(request: Request, name: string, value: string | undefined): Promise<Request> {
   const headers = new Headers(request.headers);

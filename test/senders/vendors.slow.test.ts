@@ -289,6 +289,7 @@ test("of all ways to split a text that Adyen has signed, only the genuine one pa
         url: request.url,
         headers: request.headers,
         body: Buffer.from(await request.arrayBuffer()),
+        query: () => assert.fail("A preset needs no lookup."),
       };
       if (await sender.verify(arrived, { secret: cases.adyen.secret, isFresh: () => true }))
         passed.push(split);

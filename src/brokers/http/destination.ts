@@ -9,7 +9,7 @@ import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { asOverLimit, sendFitting, traceLength } from "../../relay/fit-trace.ts";
 import { withShortPause } from "../../relay/recipients.ts";
-import { lookUp, recipientByUrl } from "./look-up.ts";
+import { lookUp, queryFor, recipientByUrl, type LookupContext } from "./look-up.ts";
 import { PrivateAddressError } from "./private-address.ts";
 import { readFailedBody, readStatus } from "./read-status.ts";
 import { keyReader, requestHeaders, signatureHeaders } from "./request-headers.ts";
@@ -50,9 +50,10 @@ export interface HttpDestinationOptions extends DeliveryOptions {
   /**
    * Where to send requests. If a function chooses the URL of each effect, every recipient is paused on its own, gets a sixteenth
    * of the requests at a time (`concurrency`, then 64 by default), and must answer within 10 seconds (`timeoutMs`). See also
-   * `allowPrivateAddresses`. The function may be async. If it throws, the effect is tried again.
+   * `allowPrivateAddresses`. The function may be async, and its second argument has `query`. If it throws, the effect is tried again.
    */
-  readonly url: string | URL | ((effect: Effect) => string | URL | PromiseLike<string | URL>);
+  readonly url:
+    string | URL | ((effect: Effect, context: LookupContext) => string | URL | PromiseLike<string | URL>);
   /**
    * Names who gets an effect, for pauses and the log. Set it if customers share a host and are not tenants. Default: the host and
    * the tenant if `url` is a function, or only the tenant if that function is async.
@@ -83,11 +84,14 @@ export interface HttpDestinationOptions extends DeliveryOptions {
    * your own headers, `Idempotency-Key` and signatures stay. Headers of the effect are your own, even `ce-id` or `traceparent`. Default false.
    */
   readonly plain?: boolean | undefined;
-  /** Signs requests as Standard Webhooks with this secret, `whsec_…`. Give a list while you replace one. A function is called for each attempt, and may be async. Default: not signed. */
+  /** Signs requests as Standard Webhooks with this secret, `whsec_…`. Give a list while you replace one. A function is called for each attempt, may be async, and gets `query` as `url` does. Default: not signed. */
   readonly secret?:
     | string
     | readonly string[]
-    | ((effect: Effect) => string | readonly string[] | PromiseLike<string | readonly string[]>)
+    | ((
+        effect: Effect,
+        context: LookupContext,
+      ) => string | readonly string[] | PromiseLike<string | readonly string[]>)
     | undefined;
   /**
    * Whether URLs that a function returns may lead to private addresses: this machine, a private network, or
@@ -123,6 +127,7 @@ export interface Preset {
   /** Replaces `url` and `secret`. With an answer, no request is made. */
   readonly find: (
     effect: Effect,
+    context: LookupContext,
   ) => Promise<
     { url: string | URL; secret: string | readonly string[]; headers: Target["headers"] } | Answer
   >;
@@ -181,21 +186,20 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
   const timeoutMs = options.timeoutMs ?? (fixedUrl ? undefined : 10_000);
   const callMs = timeoutMs ?? defaultTimeoutMs;
   // A lookup that hangs must end before the call does, or the effect would count as one that may have arrived.
-  const lookupMs = Math.ceil(callMs / 2);
-  const lookupName = preset ? "endpoint" : "url or secret";
+  const lookup = { withinMs: Math.ceil(callMs / 2), option: preset ? "endpoint" : "url or secret" };
   const connections = options.concurrency ?? (fixedUrl ? 16 : 64);
   const client = httpClient({ connections, hasManyHosts: fixedUrl === undefined, tls });
 
-  async function targetOf(effect: Effect): Promise<Target | Answer> {
+  async function targetOf(effect: Effect, context: LookupContext): Promise<Target | Answer> {
     const read = (one: string): Buffer => keyOf(one, effect.tenant);
-    const found = await preset?.find(effect);
+    const found = await preset?.find(effect, context);
     if (found !== undefined)
       return isAnswer(found)
         ? found
         : { url: readUrl(found.url), keys: readKeys(found.secret, read), headers: found.headers };
     return {
-      url: typeof url === "function" ? readUrl(await url(effect)) : fixedUrl!,
-      keys: typeof secret === "function" ? readKeys(await secret(effect), read) : fixedKeys,
+      url: typeof url === "function" ? readUrl(await url(effect, context)) : fixedUrl!,
+      keys: typeof secret === "function" ? readKeys(await secret(effect, context), read) : fixedKeys,
     };
   }
 
@@ -269,10 +273,12 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
     concurrency: connections,
     timeoutMs,
     recipientOf: options.recipientOf ?? (typeof url === "function" ? recipientByUrl(url) : undefined),
-    async deliver(effect, { signal, [ownHidden]: hidden }: { signal: AbortSignal; [ownHidden]?: Hidden }) {
+    async deliver(effect, context: { signal: AbortSignal; [ownHidden]?: Hidden }) {
+      const { signal, [ownHidden]: hidden } = context;
       // A judge needs the whole body.
       const bodyUntil = judge ? Infinity : bodyDeadline(callMs);
-      const target = fixedTarget ?? (await lookUp(() => targetOf(effect), lookupMs, lookupName));
+      const target =
+        fixedTarget ?? (await lookUp((given) => targetOf(effect, given), queryFor(effect, context), lookup));
       return isAnswer(target)
         ? target
         : sendFitting(effect, (fitted) => attempt(fitted, target, { signal, bodyUntil, ...hidden }));

@@ -14,6 +14,7 @@ import type { Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { aFunction, checkOptions, required } from "../../util/options/option-rules.ts";
 import { httpRules, sendOverHttp, type HttpDestinationOptions, type Preset } from "./destination.ts";
+import type { LookupContext } from "./look-up.ts";
 import { readStatus, retryAfterMs } from "./read-status.ts";
 import type { HttpAnswer } from "./send-request.ts";
 
@@ -35,7 +36,7 @@ type Found = WebhookEndpoint | null | undefined;
 /** The options of `webhookDestination`. */
 export interface WebhookDestinationOptions extends Omit<HttpDestinationOptions, "url" | "secret"> {
   /**
-   * Looks up the endpoint of an effect, once for each attempt. If it returns nothing, the effect ends unsent, or goes to quarantine without a tenant or `recipientOf`.
+   * Looks up the endpoint of an effect, once for each attempt. Its second argument has `query`. If it returns nothing, the effect ends unsent, or goes to quarantine without a tenant or `recipientOf`.
    * If it throws, the effect is tried again. A `PermanentError`, or an invalid URL or secret, sends the effect to quarantine.
    *
    * @remarks
@@ -43,7 +44,7 @@ export interface WebhookDestinationOptions extends Omit<HttpDestinationOptions, 
    * history says `discarded`, and the event `effect-ended` says `expired`. `inbox history resend --renew` skips such an
    * effect.
    */
-  readonly endpoint: (effect: Effect) => Found | PromiseLike<Found>;
+  readonly endpoint: (effect: Effect, context: LookupContext) => Found | PromiseLike<Found>;
   /** How long one attempt may take, in milliseconds. `endpoint` may use half of that. Default 20,000. */
   readonly timeoutMs?: HttpDestinationOptions["timeoutMs"];
   /**
@@ -70,8 +71,8 @@ export function webhookDestination(options: WebhookDestinationOptions): Destinat
   checkOptions("webhookDestination: ", options, { ...httpRules, endpoint: required(aFunction) });
   const { endpoint, timeoutMs = 20_000, retry = {}, ...rest } = options;
   const { maxAttempts = mostAttempts, maxElapsedMs = threeDaysMs } = retry;
-  const find = async (effect: Effect): ReturnType<Preset["find"]> => {
-    const found = await endpoint(effect);
+  const find = async (effect: Effect, context: LookupContext): ReturnType<Preset["find"]> => {
+    const found = await endpoint(effect, context);
     if (!found && effect.tenant === "" && !options.recipientOf) return freeingKey(refused(noTenant));
     if (!found) return gone(new Error("The lookup found no endpoint."));
     return isAnswer(found) ? found : { url: found.url, secret: found.secret, headers: headersOf(found) };

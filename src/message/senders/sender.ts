@@ -1,4 +1,5 @@
 import type { Format } from "../formats/format.ts";
+import type { Query } from "../query.ts";
 
 /** The headers and the raw body of a request. */
 export interface SignedRequest {
@@ -8,7 +9,7 @@ export interface SignedRequest {
   readonly body: Uint8Array;
 }
 
-/** All that a sender may sign. */
+/** What `verify` and `principal` get: all that a sender may sign, and a way to look up a secret or a caller. */
 export interface ArrivedRequest extends SignedRequest {
   /**
    * The URL that the sender has called, with its query. Behind a proxy, the protocol and the host are those of `X-Forwarded-Proto` and
@@ -17,6 +18,8 @@ export interface ArrivedRequest extends SignedRequest {
   readonly url: string;
   /** The request, for its method. Its body has been read. */
   readonly request: Request;
+  /** Queries the consumer's database, beside the pool: `query("select … where token = $1", [token])`. If it fails, the request gets 503. */
+  readonly query: Query;
 }
 
 /** What the functions of a sender get from the route: its `secret`, and the options that the sender `needs`. */

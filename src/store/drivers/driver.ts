@@ -1,4 +1,5 @@
 import type { BriefUses } from "./brief-uses.ts";
+import type { Query } from "../../message/query.ts";
 import type { HandlerFormat, QueryResult } from "../statement.ts";
 
 /**
@@ -43,11 +44,21 @@ export interface Driver {
    * if the driver cannot open such a connection.
    */
   beside?(): { readonly driver: Driver; close(): void };
+  /** As `beside`, for a driver that must load its package first. Resolves with `undefined` if it cannot. Only lookups use it. */
+  loadBeside?(): Promise<DriverBeside | undefined>;
+  /** Runs the queries of `verify`, `principal` and `endpoint`. Set for the driver of a store. See `Lookups`. */
+  readonly lookups?: { queryOf(caller: string): Query; close(): Promise<void> };
   /**
    * Ends the sessions that keep a webhook from being stored: their statement has waited for a lock for seconds.
    * Never rejects. It cannot find them behind a pooler.
    */
   readonly endStalled?: () => Promise<void>;
+}
+
+/** A driver with one connection beside a pool. */
+export interface DriverBeside {
+  readonly driver: Driver;
+  close(): void | Promise<void>;
 }
 
 /** Tells one database from all others. `server`: the time at which its server started. */

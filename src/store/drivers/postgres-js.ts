@@ -26,6 +26,7 @@ import {
   type PostgresJsReserved,
 } from "./postgres-js-client.ts";
 import { findConnection, isVersion4, type Connection4 } from "./postgres-js-4.ts";
+import { postgresJsBeside } from "./postgres-js-beside.ts";
 import { surviveLossWhileConnecting } from "./postgres-js-connecting.ts";
 import { openConnections, type OpenConnections } from "./postgres-js-open.ts";
 import { reserveSurely } from "./postgres-js-reserve.ts";
@@ -72,6 +73,10 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
         return () => void unlisten().catch(() => undefined);
       },
     }),
+    async loadBeside() {
+      const own = await postgresJsBeside(sql);
+      return own && { driver: postgresJsDriver(own.sql), close: own.close };
+    },
     async connect(timeoutMs) {
       const held = await connectInTime(
         async () => {

@@ -1,4 +1,5 @@
 // Finds out which parts of a request `verify` and `principal` read. Such a part is stored only if the route lists it.
+import type { Query } from "../../message/query.ts";
 import type { CheckedParts } from "../../message/request-parts.ts";
 import type { ArrivedRequest } from "../../message/senders/sender.ts";
 import { lazyProperty } from "../../util/lazy-property.ts";
@@ -54,6 +55,7 @@ const withRequest = lazyProperty("request", ({ request, checked }: Source) => {
 export function watchedRequest(
   request: AnyRequest,
   body: Uint8Array,
+  query: Query,
 ): { readonly arrived: ArrivedRequest; readonly checked: CheckedParts } {
   const { headers } = request;
   const url = publicUrl(
@@ -63,5 +65,5 @@ export function watchedRequest(
   const checked: CheckedParts = { headers: [], hasAllHeaders: false, hasUrl: false };
   watchHeaders(headers, checked);
   const source = { request, url, checked };
-  return { arrived: withRequest(withUrl({ headers, body }, source), source), checked };
+  return { arrived: withRequest(withUrl({ headers, body, query }, source), source), checked };
 }
