@@ -28,7 +28,7 @@ test("the guides name every scheme, and every code that a caller may be told", (
 });
 
 const [stripe = "", ownCheck = ""] = examplesOf("docs/http.md");
-const [keyed = ""] = examplesOf("docs/sources/webhooks.md");
+const keyed = examplesOf("docs/sources/webhooks.md").find((text) => text.includes("api_user"))!;
 
 test("the first program of docs/http.md marks a paid invoice once, and no invoice whose payment failed", async (t) => {
   const database = await exampleDatabase(t);
@@ -96,7 +96,7 @@ test("the API of docs/sources/webhooks.md makes one payment for one key, and ask
       const answer = await api.route("payments").fetch(new Request("http://x/payments", { method: "POST", headers, body: '{"amount":5}' }));
       console.log(answer.status, answer.ok ? await answer.text() : "");
     }
-    await pool.end();`;
+    await api.close();`;
   const output = await runExample(t, database, "http", keyed + rest, {});
   assert.equal(output, '201 {"id":1,"amount":5}\n201 {"id":1,"amount":5}\n401 \n');
 });

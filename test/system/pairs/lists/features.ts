@@ -140,6 +140,18 @@ export const features = {
       since: "0.14.0",
       ownCases: ["history,broken-release"],
     },
+    lookups: {
+      needs: ["stripe"],
+      excludes: apart(
+        "it needs another way in",
+        "type-from-topic",
+        "keyless-parallel",
+        "producer-function",
+        "producer-alias",
+      ),
+      since: "0.14.0",
+      ownCases: ["small-pool,burst,stop", "postgres-js,many-schemas,effects,renewal"],
+    },
     redact: {
       consumer: { redact: ["/letter"], redactHeaders: ["tenant"] },
       route: { notSecret: ["x-token-symbol"] },

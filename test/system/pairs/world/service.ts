@@ -14,6 +14,7 @@ import {
   type RouteContext,
   type Source,
 } from "transactional-inbox";
+import type { ArrivedRequest } from "transactional-inbox/http";
 import { natsDestination, type DeliveryContext, type Effect } from "transactional-inbox/relay";
 import { isAtLeast } from "../../../releases/releases.ts";
 import { throughPlainNats } from "../../plain-nats.ts";
@@ -22,7 +23,7 @@ import { customerWebhooks } from "./customer.ts";
 import { eraseFromHandler } from "./erasures.ts";
 import { callMs } from "./gate.ts";
 import { joinedOn, type JoinedClient } from "./joined-client.ts";
-import { letterIn, markerOf, types, type Letter, type Run } from "./journal.ts";
+import { letterIn, markerOf, tenant, types, type Letter, type Run } from "./journal.ts";
 import { ownRoutesOf, reminderFor } from "./own-routes.ts";
 import { callService } from "./partial-failures.ts";
 import { changingKeys } from "./rekey.ts";
@@ -45,6 +46,9 @@ export const firstRelease: Release = { name: "shop", route: "orders", isBroken: 
 export type Context = RouteContext<undefined, { mail: unknown; remind: unknown }>;
 
 const define = defineConsumer as (definition: ConsumerDefinition) => Consumer;
+
+const lookUpTenant = async ({ headers, query }: ArrivedRequest) =>
+  (await query<{ tenant: string }>("select $1::text as tenant", [headers.get("tenant") ?? tenant])).rows[0];
 
 /** Declares the current release, under its name or the former one. A command's consumer has no `source`. */
 export function consumerOf(world: World, name: string, source?: Source): Consumer {
@@ -73,6 +77,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
     ...(world.has("kept-parts") && {
       webhook: { ...world.way.route!.webhook, keepHeaders: [pageHeader], keepUrl: { path: true, query: [] } },
     }),
+    ...(world.has("lookups") && { webhook: { ...world.way.route!.webhook, principal: lookUpTenant } }),
     ...(source && { source: () => source }),
     formerNames: release.route === firstRelease.route ? [] : [firstRelease.route],
     ...(world.has("history-apply") &&
@@ -117,7 +122,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
           ...(world.has("few-time-out", "rate-limit") &&
             isAtLeast(world.job.version, "0.14.0") && { retry: { idempotencyWindowMs: 23 * 3_600_000 } }),
         },
-        ...(world.has("renewal") && { customers: customerWebhooks(world.journal) }),
+        ...(world.has("renewal") && { customers: customerWebhooks(world.journal, world.has("lookups")) }),
       }),
       ...(world.has("dead-letters", "letter-headers") && { dead: () => sent() }),
     },
