@@ -64,7 +64,7 @@ function checkNumbers<Kind extends Answer>(answer: Kind): Kind {
 }
 
 /**
- * The destination confirmed the effect. If `result` is a promise, the relay waits for it. A result that reports a failure is not a confirmation.
+ * The destination confirmed the effect. If `result` is a promise, the relay waits for it. The failures in docs/reference/failed-results.md are not confirmations.
  *
  * @remarks
  * A rejected promise is a failed attempt. After a response with an error status, the effect is sent again. With 404, 409
