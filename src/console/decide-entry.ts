@@ -17,6 +17,7 @@ export async function decideEntry(visit: Visit, id: string, form: URLSearchParam
   const changes = changesIn(shown, form);
   const changed = Object.keys(changes).length > 0;
   const decider = { by: me.name, why: form.get("why") ?? "" };
+  const notArrived = form.has("not-arrived");
   const refuse = (status: number, why: string): Promise<Page> =>
     entry(visit, id, { form, status, alert: refusal("Nothing was decided.", why) });
   try {
@@ -30,9 +31,12 @@ export async function decideEntry(visit: Visit, id: string, form: URLSearchParam
     }
     if (kind !== "retry" && kind !== "discard")
       return await refuse(400, "The form is incomplete. Load the page again.");
-    if (kind === "retry" && changed)
-      await admin.repair(id, { ...changes, notArrived: form.has("not-arrived") }, decider);
-    else await admin.decide(kind === "retry" && shown.code === "late" ? "apply" : kind, id, decider);
+    if (kind === "retry" && changed) await admin.repair(id, { ...changes, notArrived }, decider);
+    else
+      await admin.decide(kind === "retry" && shown.code === "late" ? "apply" : kind, id, {
+        ...decider,
+        notArrived,
+      });
   } catch (error) {
     if (!(error instanceof InboxError) || error.retryable) throw error;
     return refuse(409, error.message);

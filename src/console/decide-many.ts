@@ -2,6 +2,7 @@ import { ordersOf, shownItem } from "../operate/shown-set.ts";
 import { carryOut, decideMany } from "../store/quarantine/decide.ts";
 import { finishDecisions } from "../store/quarantine/finish-decisions.ts";
 import { selectedIds } from "../store/quarantine/selection.ts";
+import { unansweredIds } from "../store/quarantine/unanswered.ts";
 import { entries } from "./entries.ts";
 import { leftAloneNotes, readConfirmation, type Refused } from "./form.ts";
 import type { FormAnswer } from "./once.ts";
@@ -21,12 +22,18 @@ export async function decideCounted(visit: Visit, form: URLSearchParams): Promis
   const confirmed = await readConfirmation(visit, form, { asksNumber: kind === "discard", preview });
   if ("body" in confirmed) return confirmed;
   const selection = selectionIn(query);
-  const matching = new Set((await selectedIds(store, selection, { kind })).map((id) => shownItem(id)));
+  // The effects that need an answer have a form of their own, and the other form leaves them out.
+  const notArrived = form.has("not-arrived");
+  const unanswered = new Set(await unansweredIds(store, selection, { kind }));
+  const ids = (await selectedIds(store, selection, { kind })).filter(
+    (id) => unanswered.has(id) === notArrived,
+  );
+  const matching = new Set(ids.map((id) => shownItem(id)));
   const shown = ordersOf(confirmed.shownOf(matching));
   const { decider, count: expected } = confirmed;
   if (shown.length === 0)
     return { heading: "Nothing was decided", notes: leftAloneNotes(expected, matching.size, 0), links: {} };
-  const id = await decideMany(store, kind, selection, { ...decider, expected, shown });
+  const id = await decideMany(store, kind, selection, { ...decider, notArrived, expected, shown });
   // If the rest fails here, workers and relays carry it out, and the page shows how far they are.
   if (!(await carryOut(store, id)) && !(await carryOut(store, id)))
     finishDecisions(store).catch(() => undefined);

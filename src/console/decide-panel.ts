@@ -6,6 +6,7 @@ import {
   selectedIds,
   type Selection,
 } from "../store/quarantine/selection.ts";
+import { unansweredIds } from "../store/quarantine/unanswered.ts";
 import { commandLine, longCommand } from "./command-line.ts";
 import { decisionForm, type DecisionForm } from "./form.ts";
 import { html, type Html } from "./html.ts";
@@ -54,7 +55,8 @@ export async function decidePanel(visit: Visit, subject: Subject, why = ""): Pro
       html`<p class="dim">You can read here, but not decide.</p>`,
     );
   const kind = filter["code"] === "late" ? "apply" : "retry";
-  const fitting = await selectedIds(store, { ...filter, ids: open }, { kind });
+  const unanswered = await unansweredIds(store, { ...filter, ids: open }, { kind });
+  const fitting = without(await selectedIds(store, { ...filter, ids: open }, { kind }), unanswered);
   const [retryable, routed] = [fitting.length, fitting.length > 0 ? fitting : open];
   const routes = await countByRoute(store, { ...filter, ids: routed }, { kind: "discard" });
   const action = link(visit, path, { ...filter, id: ids, count: query.get("count") ?? undefined });
@@ -70,10 +72,19 @@ export async function decidePanel(visit: Visit, subject: Subject, why = ""): Pro
   return panel(
     `Decide on ${all(open.length)}`,
     html`${encoded > 0 && leftOut}${routes.size > 0 && routeList(visit, subject, { routes, retryable })}
-${retryable === 0 ? notRetryable(visit, subject) : formFor(fitting, { ...retry, kind, command })}
+${retryable > 0 ? formFor(fitting, { ...retry, kind, command }) : unanswered.length === 0 && notRetryable(visit, subject)}
+${unanswered.length > 0 && formFor(unanswered, { kind, label: `Retry ${count(unanswered.length)} that did not arrive`, about: askFirst(unanswered.length, "A retry could make the destination act twice.") })}
 <details><summary>Discard ${open.length === 1 ? "it" : "them"} instead</summary>${discard}</details>`,
   );
 }
+
+const without = (ids: readonly string[], others: readonly string[]): readonly string[] => [
+  ...new Set(ids).difference(new Set(others)),
+];
+
+const askFirst = (effects: number, risk: string): Html =>
+  html`<p>${counted(effects, "effect")} may have arrived. ${risk} Ask the destination about each.</p>
+<label class="pick"><input type="checkbox" name="not-arrived" required> ${effects === 1 ? "It has not arrived" : "None of them has arrived"}</label>`;
 
 const all = (number: number): string => (number === 1 ? "it" : `all ${count(number)}`);
 

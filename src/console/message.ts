@@ -21,7 +21,7 @@ import type { EffectCause } from "../operate/effect-causes.ts";
 import { pauseEnd, type HoldingPause } from "../operate/holding-pauses.ts";
 import { pauseLink } from "./pause-link.ts";
 import { effectName, labelsOf, type Labels } from "../operate/effect-name.ts";
-import { tenantsWireId } from "../store/explain/by-wire-id.ts";
+import { shownKeys } from "../operate/idempotency-keys.ts";
 import { waitingBody } from "../store/explain/waiting-body.ts";
 import { isPastLifetime } from "../operate/past-lifetime.ts";
 
@@ -127,7 +127,9 @@ ${facts([
   ["Id", shownId(one, Infinity) === one.id ? undefined : one.id],
   ["Producer", one.producer],
   ["Tenant", one.tenant && tenantLink(visit, one.tenant, Infinity)],
-  ["Idempotency key (webhook-id)", tenantsWireId(one)],
+  ...shownKeys(one.idempotencyKeys).map(
+    ([name, key]) => [name.replace(/^(?!effect\.)./, (first) => first.toUpperCase()), key] as const,
+  ),
   ["Key", named.key && keyLink(visit, named.key, Infinity)],
   ["Type", named.type],
   ["Time", kept?.time],

@@ -6,6 +6,7 @@ import type { QuarantineEntry } from "../store/quarantine/find-entry.ts";
 import type { QuarantineGroup, QuarantineListOptions } from "../store/quarantine/list-quarantine.ts";
 import type { DecisionKind, QuarantineFilter } from "../store/quarantine/quarantine-filter.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
+import type { Arrival, EntryDecider } from "../store/quarantine/unanswered.ts";
 import type { WaitingFilter, WaitingListOptions, WaitingRow } from "../store/queue/list-waiting.ts";
 import type { QueueFilter } from "../store/queue/queue-name.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
@@ -50,7 +51,7 @@ export interface AdminOptions {
 export type OpenFilter = Omit<QuarantineFilter, "status">;
 
 /** Nothing is decided unless exactly as many entries match as you expect. Count them first. */
-export interface ManyDecider extends Decider {
+export interface ManyDecider extends EntryDecider {
   /** How many entries you counted. */
   readonly expected: number;
 }
@@ -135,7 +136,7 @@ export interface Admin {
   /** Errors that look alike, the largest group first. Default limit 100. */
   groupQuarantine(filter?: QuarantineFilter, limit?: number): Promise<readonly QuarantineGroup[]>;
   /** How many entries match. With a decision: how many of them it can reach, which is the number that it expects. */
-  countQuarantine(filter?: QuarantineFilter, decision?: DecisionKind): Promise<number>;
+  countQuarantine(filter?: QuarantineFilter, decision?: DecisionKind, arrival?: Arrival): Promise<number>;
   /** One entry with sensitive parts redacted; `undefined` if it does not exist. */
   show(id: string): Promise<ShownEntry | undefined>;
   /** One entry with nothing redacted; `undefined` if it does not exist. */
@@ -143,16 +144,18 @@ export interface Admin {
 
   /**
    * Decides about one entry and resolves with the decision's id.
-   * - `retry`: a worker or relay processes it again, in its old place.
+   * - `retry`: a worker or relay processes it again, in its old place. An effect that may have arrived longer ago than its
+   *   `retry.idempotencyWindowMs` needs `notArrived`.
    * - `apply`: the same for a `late` message. It may have been applied before its id was deleted, so find out first.
    * - `discard`: it is not processed. Messages that wait behind it go on.
    *
    * Rejects with `entry-missing`, `already-decided`, `already-applied`, `already-waiting` or `decision-needs`.
    */
-  decide(kind: DecisionKind, id: string, decider: Decider): Promise<string>;
+  decide(kind: DecisionKind, id: string, decider: EntryDecider): Promise<string>;
   /**
    * Decides about all open entries that match, and carries the decision out. Rejects with `count-changed` if more or fewer
-   * match than expected. If this process ends on the way, workers and relays carry out the rest.
+   * match than expected. If this process ends on the way, workers and relays carry out the rest. Without `notArrived`, it leaves out
+   * the effects that need it, and so does `countQuarantine`.
    */
   decideMany(
     kind: DecisionKind,

@@ -9,6 +9,7 @@ import { mayHaveArrived } from "../store/quarantine/may-have-arrived.ts";
 import { countPurgeable, purge, recordPurge } from "../store/quarantine/purge.ts";
 import type { QuarantineFilter } from "../store/quarantine/quarantine-filter.ts";
 import { repair, type Repair } from "../store/quarantine/repair.ts";
+import { unansweredIds } from "../store/quarantine/unanswered.ts";
 import { countWaiting, listWaiting } from "../store/queue/list-waiting.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
@@ -29,7 +30,7 @@ import {
 import { pageFields, quarantineFields, queueFields, waitingFields } from "./admin-fields.ts";
 import { cancelOrStop } from "./cancel-effect.ts";
 import { cancelMatching } from "./cancel-matching.ts";
-import { checkedDecider } from "./decider.ts";
+import { checkedDecider, checkedEntryDecider } from "./decider.ts";
 import { finishDecision } from "./finish-decision.ts";
 import { eraseMatching } from "./erase-matching.ts";
 import { explain } from "./explain.ts";
@@ -151,7 +152,12 @@ export function createAdmin(options: AdminOptions): Admin {
       return listQuarantine(store, options);
     },
     groupQuarantine: async (filter = {}, limit = 100) => groupQuarantine(store, checkedFilter(filter), limit),
-    countQuarantine: async (filter = {}, decision) => countQuarantine(store, checkedFilter(filter), decision),
+    async countQuarantine(filter = {}, kind, arrival = {}) {
+      checkOptions("countQuarantine: ", arrival, { notArrived: aFlag });
+      const count = await countQuarantine(store, checkedFilter(filter), kind);
+      if (count === 0 || !["open", "all"].includes(filter.status ?? "open")) return count;
+      return Math.max(count - (await unansweredIds(store, filter, { ...arrival, kind })).length, 0);
+    },
     async show(id) {
       const entry = await findEntry(store, id);
       return entry && showEntry(redaction, entry);
@@ -163,19 +169,22 @@ export function createAdmin(options: AdminOptions): Admin {
     },
 
     async decide(kind, id, decider) {
-      const who = checkedDecider(decider);
+      const who = checkedEntryDecider(decider);
       if (kind === "retry") await refuseRetryOfRepaired(store, { ids: [id] });
       return decide(store, kind, id, who);
     },
     async decideMany(kind, filter, { expected, ...decider }, options = {}) {
       checkOptions("decideMany: ", options, { onProgress: aFunction, signal: anything });
-      const [chosen, who] = [checkedFilter(filter), checkedDecider(decider)];
+      const [chosen, who] = [checkedFilter(filter), checkedEntryDecider(decider)];
       return finishDecision(store, await decideMany(store, kind, chosen, { ...who, expected }), options);
     },
     async repair(id, changes, decider) {
       const checked = checkedDecider(decider);
       const entry = await openEntry(id);
-      return repair(store, entry, await checkedRepair(entry, changes), checked);
+      return repair(store, entry, await checkedRepair(entry, changes), {
+        ...checked,
+        notArrived: changes.notArrived,
+      });
     },
     async previewRepair(id, changes) {
       const entry = await openEntry(id);

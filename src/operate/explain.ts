@@ -28,6 +28,8 @@ import type { ShownBody } from "./show-entry.ts";
 import { transaction } from "../store/connection.ts";
 import type { EffectHistoryOutcome } from "../store/history/destination-history.ts";
 import { resendWaits } from "../store/history/resend-effects.ts";
+import type { SentKey } from "../relay/key-forms.ts";
+import { idempotencyKeysOf } from "./idempotency-keys.ts";
 import { storedIdentity } from "./stored-identity.ts";
 
 export { isDerivedEffectId };
@@ -95,6 +97,8 @@ export interface Explanation extends Traces {
   readonly history?: readonly ShownHistory[] | undefined;
   /** For an effect: its rows in the history of its destination, with their payloads, oldest first. Missing without any. */
   readonly effectHistory?: readonly ShownHistory<EffectHistoryOutcome>[] | undefined;
+  /** For an effect: its idempotency keys, as its last attempt has sent them. A key that an option of yours makes is not listed. Missing for the `effects` of a message. */
+  readonly idempotencyKeys?: readonly SentKey[] | undefined;
   /** Set while a sent effect is queued again. Its state stays `sent`. */
   readonly resend?: "waiting" | "quarantined" | undefined;
   /** Set if the database role may not read the history. */
@@ -167,9 +171,11 @@ export async function explain(
       return explain(store, { ...request, ...stored }, redaction);
   }
   return Array.fromAsync(all, async (one) => {
-    const causedBy =
-      one.destination === undefined || one.state === "unknown" ? [] : await effectCauses(store, one);
-    return { ...(await withContent(store, redaction, one)), ...(causedBy.length > 0 && { causedBy }) };
+    const shown = await withContent(store, redaction, one);
+    if (one.destination === undefined || one.state === "unknown") return shown;
+    const causedBy = await effectCauses(store, one);
+    const idempotencyKeys = await idempotencyKeysOf(store, one.destination, one);
+    return { ...shown, idempotencyKeys, ...(causedBy.length > 0 && { causedBy }) };
   });
 }
 

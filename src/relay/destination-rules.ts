@@ -1,6 +1,7 @@
 import { anObjectWith, anyOf, aWholeNumber, type OptionRules } from "../util/options/option-rules.ts";
 import { retryRules } from "../queue/retry.ts";
 import type { DeliveryOptions } from "./destination.ts";
+import { sendsKeyAs } from "./key-forms.ts";
 import { aRateLimit } from "./rate-limit.ts";
 import { endlessWindowMs } from "./repeat-window.ts";
 
@@ -19,5 +20,6 @@ export const destinationRules: OptionRules<DeliveryOptions> = {
 /** Lifts the default of `retry.idempotencyWindowMs`. It protects a provider's idempotency keys, and a broker, an inbox or a customer's webhook has none. */
 export const repeatableAnyTime = <Options extends DeliveryOptions>(options: Options): Options => ({
   ...options,
+  ...sendsKeyAs(() => "none"),
   retry: { ...options.retry, idempotencyWindowMs: options.retry?.idempotencyWindowMs ?? endlessWindowMs },
 });

@@ -11,6 +11,7 @@ import type { RelayContext } from "./relay-context.ts";
 export interface SettlerParts {
   readonly context: RelayContext;
   readonly destination: string;
+  readonly terms?: () => SettleRequest["terms"];
   readonly slots: SlotLeases;
   /** Called when so many verdicts are committed, and finished slots are given back. */
   readonly onSettled: (count: number) => void;
@@ -96,7 +97,7 @@ export class Settler {
   async #settle(verdicts: readonly Conclusion[], done: readonly Lease[]): Promise<void> {
     const { context, destination, slots } = this.#parts;
     const reports = this.#reportsOf(verdicts);
-    const request = { destination, verdicts, done, reports };
+    const request = { destination, verdicts, terms: this.#parts.terms?.(), done, reports };
     const gone = await settle(context.store, request).catch((error: unknown) => {
       if (!isUnreadable(error)) throw error;
       context.log.failed("unreadable answer", "Details of answers were not stored", error, "error");

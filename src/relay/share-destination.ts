@@ -2,6 +2,7 @@ import { addsHeaders } from "../message/credential-headers.ts";
 import { Permits } from "../util/permits.ts";
 import { destinationSettings, sharedCalls, type MaybeShared } from "./destination-settings.ts";
 import type { DeliverFunction, DeliveryContext, Destination } from "./destination.ts";
+import { keyFormsOf, sendsKeyAs } from "./key-forms.ts";
 
 /** One destination for the relays of all schemas: it is opened once, and their calls count together for its `concurrency`. */
 export interface SharedDestination {
@@ -33,6 +34,7 @@ export function shareDestination(name: string, given: Destination | DeliverFunct
       rateLimit: real.rateLimit,
       [sharedCalls]: new Permits(concurrency),
       sendsIdAsKey: real.sendsIdAsKey,
+      ...sendsKeyAs(() => keyFormsOf(real)),
       ...(addsHeaders in real && { [addsHeaders]: true }),
       ...(batches
         ? { deliverBatch: (effects, context) => inTurn(context, () => real.deliverBatch!(effects, context)) }

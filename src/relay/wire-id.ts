@@ -1,5 +1,8 @@
 import type { Effect } from "./effect.ts";
 
+/** What an idempotency key is made from. */
+export type KeyParts = Pick<Effect, "id" | "tenant" | "digest" | "sharesId">;
+
 /** Stands for an effect where its id does not fit. The same on every attempt, and different for every effect. */
 export const digestId = ({ digest }: Pick<Effect, "digest">): string => `sha256-${digest}`;
 
@@ -10,8 +13,21 @@ export const digestId = ({ digest }: Pick<Effect, "digest">): string => `sha256-
  * The relay logs a warning with the id before it sends that second effect. The effects of a replay such as `billing#fix`
  * count as effects of `billing`.
  */
-export const wireId = (
-  effect: Pick<Effect, "id" | "tenant" | "digest" | "sharesId">,
-  fits: (id: string) => boolean,
-): string =>
+const wireId = (effect: KeyParts, fits: (id: string) => boolean): string =>
   effect.tenant === "" && effect.sharesId !== true && fits(effect.id) ? effect.id : digestId(effect);
+
+const fitsHeader = (id: string): boolean => /^[\x21-\x7e]{1,255}$/.test(id);
+
+/** The header `Idempotency-Key`. It is a structured-field string (RFC 9651), see draft-ietf-httpapi-idempotency-key-header. */
+export const idempotencyHeader = (effect: KeyParts): string =>
+  `"${wireId(effect, fitsHeader).replace(/["\\]/g, "\\$&")}"`;
+
+/**
+ * The header `webhook-id`. The signed text has dots between id, time and body. If the id contained a dot, the signature would also
+ * fit another message, with a shorter id and another time. So such an id is replaced by its digest.
+ */
+export const webhookId = (effect: KeyParts): string =>
+  wireId(effect, (id) => fitsHeader(id) && !id.includes("."));
+
+/** The `message_id` of AMQP, which writes its length in one byte. */
+export const messageId = (effect: KeyParts): string => wireId(effect, (id) => Buffer.byteLength(id) <= 255);

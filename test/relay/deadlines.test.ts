@@ -152,7 +152,7 @@ test("after retry.maxElapsedMs an effect is not sent again until someone decides
   );
   assert.equal(calls, 1);
   assert.match(entry!.error, /retry\.maxElapsedMs/);
-  await admin.decide("retry", entry!.id, { by: "ann", why: "it did not arrive" });
+  await admin.decide("retry", entry!.id, { by: "ann", why: "it did not arrive", notArrived: true });
   await until(place.attempts, (attempts) => attempts.includes("charge: sent"));
 });
 

@@ -65,7 +65,7 @@ async function charging(t: TestContext, options: Destination = {}, more: Partial
       return calls;
     },
     errors: async () => (await admin.listQuarantine()).map(({ error }) => error).join(),
-    retry: () => admin.decideMany("retry", there, { ...ann, expected: 1 }),
+    retry: () => admin.decideMany("retry", there, { ...ann, notArrived: true, expected: 1 }),
   };
 }
 

@@ -38,7 +38,8 @@ for (const { commit } of releases)
     await previous.migrate(stepByStep.pool);
     // These columns have come since.
     await stepByStep.pool.query(
-      "alter table attempt add predates_window boolean default true; alter table waiting add first_failed_at timestamptz",
+      "alter table attempt add predates_window boolean default true, add window_ms bigint, add key_forms text; " +
+        "alter table waiting add first_failed_at timestamptz",
     );
     for (const [way, upgrade] of Object.entries(ways)) {
       const database = await restored();

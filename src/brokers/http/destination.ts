@@ -23,6 +23,7 @@ import {
 import { withoutEcho } from "./without-echo.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationRules } from "../../relay/destination-rules.ts";
+import { sendsKeyAs } from "../../relay/key-forms.ts";
 import {
   aFlag,
   aFunction,
@@ -189,6 +190,8 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
   const lookup = { withinMs: Math.ceil(callMs / 2), option: preset ? "endpoint" : "url or secret" };
   const connections = options.concurrency ?? (fixedUrl ? 16 : 64);
   const client = httpClient({ connections, hasManyHosts: fixedUrl === undefined, tls });
+  const isSigned = preset !== undefined || typeof secret === "function" || fixedKeys.length > 0;
+  let hasOwnKey = false;
 
   async function targetOf(effect: Effect, context: LookupContext): Promise<Target | Answer> {
     const read = (one: string): Buffer => keyOf(one, effect.tenant);
@@ -207,6 +210,7 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
     const own = typeof headers === "function" ? await headers(effect) : headers;
     // `Object.entries` throws if the function found nothing, so that no request lacks its credentials.
     const added = { ...target.headers, ...Object.fromEntries(Object.entries(own)) };
+    hasOwnKey ||= Object.keys(added).some((name) => name.toLowerCase() === "idempotency-key");
     const signature = target.keys.length === 0 ? {} : signatureHeaders(effect, target.keys, now());
     const request: OutgoingRequest = {
       url: target.url,
@@ -269,6 +273,7 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
   return {
     ...options,
     sendsIdAsKey: true,
+    ...sendsKeyAs(() => (isSigned ? (hasOwnKey ? "signed" : "http signed") : hasOwnKey ? "none" : "http")),
     ...{ [addsHeaders]: true },
     concurrency: connections,
     timeoutMs,

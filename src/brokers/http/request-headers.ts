@@ -3,7 +3,7 @@ import { invalidOption } from "../../errors.ts";
 import { showValue } from "../../util/show-value.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { binaryEvent, encodedAttribute, percentEncoded } from "../../relay/cloud-event.ts";
-import { wireId } from "../../relay/wire-id.ts";
+import { idempotencyHeader, webhookId } from "../../relay/wire-id.ts";
 import { sharedKeyOf } from "../../message/senders/standard-webhooks.ts";
 
 /** Headers that belong to a connection, or that Node.js sets itself. */
@@ -13,10 +13,6 @@ const notForwarded = new Set([
 ]);
 
 const token = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
-const printable = /^[\x21-\x7e]{1,255}$/;
-
-/** Returns the id of an effect, or its digest if a header cannot carry the id. */
-const headerId = (effect: Effect): string => wireId(effect, (id) => printable.test(id));
 
 /** Returns the headers of a request, in lower case: those of the effect, its CloudEvent unless `plain`, `Idempotency-Key`, and `added`. */
 export function requestHeaders(
@@ -35,8 +31,7 @@ export function requestHeaders(
   if (!plain) for (const [name, value] of attributes) put(`ce-${name}`, encodedAttribute(name, value));
   if (contentType !== undefined) put("content-type", contentType);
   headers["content-length"] = String(effect.payload?.byteLength ?? 0);
-  // A structured-field string (RFC 9651), see draft-ietf-httpapi-idempotency-key-header.
-  headers["idempotency-key"] = `"${headerId(effect).replace(/["\\]/g, "\\$&")}"`;
+  headers["idempotency-key"] = idempotencyHeader(effect);
   for (const [name, value] of Object.entries(added))
     put(name, typeof value === "string" ? value.trim() : value);
   return headers;
@@ -71,17 +66,13 @@ export function keyReader(): (secret: string, tenant?: string) => Buffer {
   };
 }
 
-/**
- * Returns the headers of Standard Webhooks 1.0, with a signature for each key. The signed text has dots between id, time and
- * body. If the id contained a dot, the signature would also fit another message, with a shorter id and another time. So such
- * an id is replaced by its digest.
- */
+/** Returns the headers of Standard Webhooks 1.0, with a signature for each key. */
 export function signatureHeaders(
   effect: Effect,
   keys: readonly Buffer[],
   nowMs: number,
 ): Readonly<Record<string, string>> {
-  const id = wireId(effect, (one) => printable.test(one) && !one.includes("."));
+  const id = webhookId(effect);
   const timestamp = String(Math.floor(nowMs / 1_000));
   const signatures = keys.map((key) => {
     const hmac = createHmac("sha256", key).update(`${id}.${timestamp}.`);

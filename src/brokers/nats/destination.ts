@@ -11,6 +11,7 @@ import { aNatsName } from "./nats-options.ts";
 import { ownConnection } from "./own-connection.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
+import { sendsKeyAs } from "../../relay/key-forms.ts";
 import { aFlag, anything, checkOptions, mustBe, required } from "../../util/options/option-rules.ts";
 
 export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeaders>
@@ -82,6 +83,7 @@ export function natsDestination<Headers extends NatsHeaders>(
   return {
     concurrency: 256,
     ...repeatableAnyTime(options),
+    ...sendsKeyAs(() => "nats"),
     ...(own && { close: () => own.close() }),
     async deliver(effect) {
       let target: string;

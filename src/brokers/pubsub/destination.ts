@@ -1,6 +1,7 @@
 import { again, isSent, refused, sent, type Answer } from "../../relay/answer.ts";
 import type { PlainOption } from "../../relay/cloud-event.ts";
 import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
+import { sendsKeyAs } from "../../relay/key-forms.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { fitTrace } from "../../relay/fit-trace.ts";
@@ -60,6 +61,7 @@ export function pubsubDestination(options: PubsubDestinationOptions): Destinatio
 
   return {
     ...repeatableAnyTime(options),
+    ...sendsKeyAs(() => (options.plain === true ? "none" : "pubsub")),
     async deliverBatch(effects, { signal }) {
       let publisher: Publisher;
       try {

@@ -12,6 +12,7 @@ import { wireProperties, type RabbitmqProperties } from "./properties.ts";
 import { Publisher } from "./publisher.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
+import { sendsKeyAs } from "../../relay/key-forms.ts";
 import { aFlag, aListOfTexts, anything, checkOptions, mustBe } from "../../util/options/option-rules.ts";
 
 type Target = string | ((effect: Effect) => string);
@@ -107,13 +108,16 @@ export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destin
     ...wireProperties(typeof properties === "function" ? properties(effect) : properties),
   });
 
+  let hasOwnId = false;
   return {
     concurrency: 256,
     ...repeatableAnyTime(options),
     sendsIdAsKey: !plain,
+    ...sendsKeyAs(() => (plain || hasOwnId ? "none" : "amqp")),
     async deliver(effect) {
       try {
         const envelope = envelopeOf(effect);
+        hasOwnId ||= envelope.messageId !== undefined;
         const build = (one: Effect): OutgoingMessage => outgoingMessage(one, envelope, options);
         return await sendFitting(effect, (fitted) => publisher.publish(fitTrace(fitted, build)));
       } catch (error) {

@@ -3,7 +3,7 @@ import { showValue } from "../../util/show-value.ts";
 import { isLongerThan } from "../../message/text-rules.ts";
 import { binaryEvent, type PlainOption, type SourceOption } from "../../relay/cloud-event.ts";
 import type { Effect } from "../../relay/effect.ts";
-import { wireId } from "../../relay/wire-id.ts";
+import { messageId } from "../../relay/wire-id.ts";
 import type { WireProperties } from "./properties.ts";
 
 /** The part of a message that the destination's options decide. */
@@ -59,7 +59,7 @@ export function outgoingMessage(
     // The default exchange has no subscribers. If it cannot route a message, a queue is missing.
     mandatory: mandatory || exchange === "",
     body: payload === null ? Buffer.alloc(0) : asBuffer(payload),
-    messageId: properties.messageId ?? (options.plain ? undefined : wireId(effect, isShort)),
+    messageId: properties.messageId ?? (options.plain ? undefined : messageId(effect)),
     contentType: ifShort(contentType),
     type: ifShort(type),
     correlationId: properties.correlationId ?? ifShort(own.get("dead-letter-amqp-correlation-id")),

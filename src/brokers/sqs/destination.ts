@@ -11,6 +11,7 @@ import { sqsEntry, type SizedEntry } from "./sqs-entry.ts";
 import { checkQueue } from "./sqs-options.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
+import { sendsKeyAs } from "../../relay/key-forms.ts";
 import { aFlag, anything, checkOptions } from "../../util/options/option-rules.ts";
 
 export interface SqsDestinationOptions extends PlainOption, DeliveryOptions {
@@ -82,6 +83,7 @@ export function sqsDestination(options: SqsDestinationOptions): Destination {
 
   return {
     ...repeatableAnyTime(options),
+    ...sendsKeyAs(() => (fifo ? "sqs" : "none")),
     deliverBatch: (effects, { signal }) => sendAllFitting(effects, (list) => sendBatch(list, signal)),
   };
 }

@@ -20,6 +20,7 @@ import { decideMany } from "../../store/quarantine/decide.ts";
 import { countByRoute, countEncoded, encodedText, selectedIds } from "../../store/quarantine/selection.ts";
 import { renewAdvice } from "../../operate/describe-fate.ts";
 import { fateOf } from "../../store/quarantine/fate.ts";
+import { unansweredIds, unansweredText } from "../../store/quarantine/unanswered.ts";
 import { isRowId } from "../../store/safe-text.ts";
 import type { Store } from "../../store/store.ts";
 import { pick } from "../../util/options/option-rules.ts";
@@ -29,6 +30,7 @@ import { stopSignal } from "../service/stop-signals.ts";
 interface Options extends QuarantineFilter, DecisionOptions {
   readonly all?: true;
   readonly late?: true;
+  readonly notArrived?: true;
   readonly expected?: number;
 }
 
@@ -38,8 +40,9 @@ A retried entry keeps its place, ahead of waiting messages with the same key. A
 malformed delivery is parsed again with its source's format. Its entry stays
 open until a run or a worker with that format has read it.
 
-If an effect may have arrived, ask its destination before you retry it. A
-provider that has forgotten the idempotency key will act again.`,
+An effect that may have arrived longer ago than its retry.idempotencyWindowMs
+needs --not-arrived, because its destination could act twice. Ask the
+destination first. Without that option, a filter leaves such effects out.`,
   discard: `
 Discarded messages are never processed, and their redeliveries are still
 recognized. Later messages with the same key continue.`,
@@ -66,10 +69,9 @@ filter names something unknown.`;
 
 /** `inbox quarantine retry`: messages are handled again, effects are sent again. */
 export const quarantineRetryCommand = (io: Io): Command =>
-  decideCommand(io, "retry", "process entries again, unchanged").option(
-    "--late",
-    "retry late messages; first check that they were never applied",
-  );
+  decideCommand(io, "retry", "process entries again, unchanged")
+    .option("--late", "retry late messages; first check that they were never applied")
+    .option("--not-arrived", "confirm that the destination never received these effects");
 
 /** `inbox quarantine discard`: nothing more happens to the entries. */
 export const quarantineDiscardCommand = (io: Io): Command =>
@@ -97,11 +99,15 @@ const decideCommand = (io: Io, verb: keyof typeof about, description: string): C
         if (encoded + open === 0) await doubtUnmatched(io, opened, { in: "quarantine", filter });
         // A decision would record the unknown name, and make it known to the next run.
         if (io.exitCode() !== exitCodes.fine && !options.dryRun) return io.say("Nothing was decided.");
-        sayLeft(io, [encoded > 0 && encodedText(encoded)]);
-        if (options.dryRun) return previewMany(work, filter, encoded);
+        const unanswered = await unansweredIds(store, filter, { ...options, kind: work.kind });
+        sayLeft(io, [
+          encoded > 0 && encodedText(encoded),
+          unanswered.length > 0 && unansweredText(unanswered.length),
+        ]);
+        if (options.dryRun) return previewMany(work, filter, encoded + unanswered.length);
         // --late asks for the late messages only.
         const left = work.kind === "retry" ? await countNotRetryable(admin, filter) : 0;
-        await decideMatching(work, filter);
+        await decideMatching(work, filter, new Set(unanswered));
         sayLeft(io, [left > 0 && notRetryableText(left)]);
       });
     });
@@ -117,7 +123,8 @@ interface Work {
 
 const matches = (count: number): string => counted(count, "open entry matches", "open entries match");
 
-async function previewEach({ io, admin, options: { json } }: Work, ids: readonly string[]): Promise<void> {
+async function previewEach({ io, admin, store, kind, options }: Work, ids: readonly string[]): Promise<void> {
+  const { json } = options;
   for (const id of ids) {
     const entry = await admin.show(id);
     if (entry === undefined) {
@@ -128,25 +135,28 @@ async function previewEach({ io, admin, options: { json } }: Work, ids: readonly
     const { body: _, repaired: __, ...row } = entry;
     printRows<QuarantineRow>(io, [row], { json, none: "", cells: entryColumns([row]) });
   }
+  const unanswered = await unansweredIds(store, { ids }, { ...options, kind });
+  sayLeft(io, [unanswered.length > 0 && unansweredText(unanswered.length)]);
 }
 
 async function previewMany(
   { io, admin, kind, options }: Work,
   filter: QuarantineFilter,
-  encoded: number,
+  leftOut: number,
 ): Promise<void> {
-  const entries = await admin.countQuarantine(filter, kind);
+  const entries = await admin.countQuarantine(filter, kind, { notArrived: options.notArrived });
   const groups = await admin.groupQuarantine(filter, 1_000);
   if (options.json) io.print(JSON.stringify({ entries, groups }));
   else if (groups.length > 0) io.print(tableWithTexts(groups, withRoute(groups, groupCells)));
   io.say(`${matches(entries)}.${entries === 0 ? "" : ` To decide about them, add --expected ${entries}.`}`);
-  const left = groups.reduce((sum, { count }) => sum + count, 0) - entries - encoded;
+  const left = groups.reduce((sum, { count }) => sum + count, 0) - entries - leftOut;
   if (left > 0) io.say(notRetryableText(left));
 }
 
 /** A discard can take every open entry that no other decision has taken. */
 const countNotRetryable = async (admin: Admin, filter: QuarantineFilter): Promise<number> =>
-  (await admin.countQuarantine(filter, "discard")) - (await admin.countQuarantine(filter, "retry"));
+  (await admin.countQuarantine(filter, "discard", { notArrived: true })) -
+  (await admin.countQuarantine(filter, "retry", { notArrived: true }));
 
 const notRetryableText = (count: number): string =>
   `${counted(count, "other entry", "other entries")} cannot be retried like this. Late messages need --late. Messages without an id, and ` +
@@ -155,7 +165,7 @@ const notRetryableText = (count: number): string =>
 
 /** Decides about each entry by itself. One that is refused does not stop the others. */
 async function decideEach({ io, admin, store, kind, options }: Work, ids: readonly string[]): Promise<void> {
-  const decider = await deciderOf(io, options);
+  const decider = { ...(await deciderOf(io, options)), notArrived: options.notArrived };
   for (const id of ids) {
     try {
       // First, because a message that is applied no longer has a route.
@@ -181,8 +191,10 @@ async function decideEach({ io, admin, store, kind, options }: Work, ids: readon
 async function decideMatching(
   { io, store, kind, verb, options }: Work,
   filter: QuarantineFilter,
+  unanswered: ReadonlySet<string>,
 ): Promise<void> {
-  const shown = options.expected === undefined ? await selectedIds(store, filter, { kind }) : undefined;
+  const matching = options.expected === undefined ? await selectedIds(store, filter, { kind }) : undefined;
+  const shown = matching?.filter((id) => !unanswered.has(id));
   const expected = options.expected ?? shown!.length;
   if (shown !== undefined) {
     const routes = [...(await countByRoute(store, { ...filter, ids: shown }, { kind }))].map(
@@ -192,7 +204,12 @@ async function decideMatching(
     const question = { fit, count: expected, verb, option: "--expected", refused: "Nothing was decided." };
     await confirmCount(io, question);
   }
-  const decider = { ...checkedDecider(await deciderOf(io, options)), expected, shown };
+  const decider = {
+    ...checkedDecider(await deciderOf(io, options)),
+    notArrived: options.notArrived,
+    expected,
+    shown,
+  };
   using signal = stopSignal(io);
   const onProgress = ({ done }: { readonly done: number }): void => io.status(`${done} of ${expected}`);
   const begun = await decideMany(store, kind, filter, decider);

@@ -17,7 +17,7 @@ import {
   type ShownHistory,
   type ShownOpened,
 } from "../../operate/show-history.ts";
-import { tenantsWireId } from "../../store/explain/by-wire-id.ts";
+import { shownKeys } from "../../operate/idempotency-keys.ts";
 import { bodyLine } from "./body-output.ts";
 import { cell, factLines, type Value } from "./table.ts";
 import { printedCommand } from "../../message/printed-command.ts";
@@ -56,7 +56,7 @@ export function explanationLines(
     ["route", one.route],
     ["destination", one.destination],
     ["tenant", one.tenant],
-    ["idempotency key", tenantsWireId(one)],
+    ...shownKeys(one.idempotencyKeys),
     ["producer", one.producer],
     [
       "state",

@@ -39,6 +39,8 @@ export interface Verdict {
 export interface SettleRequest {
   readonly destination: string;
   readonly verdicts: readonly Verdict[];
+  /** What each attempt records about the destination. */
+  readonly terms?: { readonly windowMs: number; readonly keyForms: string } | undefined;
   /** Leases to give back. */
   readonly done: readonly Lease[];
   /** Messages that commit together with the verdicts. `gone`: the positions for which nothing was written. */
@@ -47,7 +49,7 @@ export interface SettleRequest {
     | undefined;
 }
 
-/** Slots and effects by their primary keys. */
+/** Slots and effects by their primary keys. The arguments of the function are fixed, so the terms reach `attempt` as its columns' defaults. */
 const settling = stated(
   "settled",
   6,
@@ -56,7 +58,9 @@ const settling = stated(
                     $2::text::smallint[], $3::text::bigint[], $4::text::smallint[],
                     $5::text::bigint[], $6::text::bigint[], $7::text::text[], $8::text::boolean[], $9::text::bigint[],
                     $10::text::boolean[], $11::text::text[], $12::text::text[], $13::text::text[], $14::text::integer[],
-                    $15::text::text[], $16::text::integer[], $17::text::text[], $18::text::text[])`,
+                    $15::text::text[], $16::text::integer[], $17::text::text[],
+                    case when set_config('transactional_inbox.window_ms', $22::text, true)
+                           || set_config('transactional_inbox.key_forms', $23::text, true) is not null then $18::text::text[] end)`,
 );
 
 const resultLimit = 4_096;
@@ -71,7 +75,7 @@ const notAccepted = "not accepted";
  */
 export async function settle(
   store: StoreCore,
-  { destination, verdicts, done, reports }: SettleRequest,
+  { destination, verdicts, terms, done, reports }: SettleRequest,
 ): Promise<readonly string[]> {
   const texts = await Promise.all(verdicts.map((verdict) => textsOf(store.sealer, verdict)));
   const values = [
@@ -98,6 +102,8 @@ export async function settle(
     store.histories?.consumer,
     store.histories?.windows.get(destination)?.toString(),
     store.histories?.producer,
+    terms?.windowMs.toString() ?? "",
+    terms?.keyForms ?? "",
   ];
   const goneIn = (rows: readonly unknown[]): readonly string[] =>
     exceptionList(settling.exceptions(rows, values));

@@ -7,14 +7,6 @@ import type { IdentityFilter, TraceName } from "./find-traces.ts";
 export const digestIn = (wireId: string | undefined): string | undefined =>
   /^"?sha256-([0-9a-f]{32})"?$/.exec(wireId ?? "")?.[1];
 
-/** The id under which an effect of a tenant is sent. `undefined` for anything else. */
-export const tenantsWireId = ({
-  destination,
-  tenant,
-  digest,
-}: TraceName & { readonly digest: string }): string | undefined =>
-  destination !== undefined && tenant !== "" ? `sha256-${digest}` : undefined;
-
 const named = (rows: string): string => `
 select substr(n.queue, 2) as destination, n.tenant, n.producer, n.message_id as id from (${rows}) n
  where starts_with(n.queue, '>') and n.tenant is not null and ($2::text is null or n.queue = $2::text) limit 1`;

@@ -6,7 +6,7 @@ import { onlyValue, queryCommitted, transaction, type Connection, type StoreCore
 import { refuseRetryOfRepaired } from "../many-schemas/other-repairs.ts";
 import { queueOf } from "../queue/queue-name.ts";
 import { isRowId } from "../safe-text.ts";
-import { insertDecision, type Decider } from "./decision.ts";
+import { insertDecision } from "./decision.ts";
 import {
   canBeDecided,
   conflictsWithLate,
@@ -18,6 +18,13 @@ import {
 } from "./quarantine-filter.ts";
 import type { QuarantineRow } from "./quarantine-row.ts";
 import { hasId, idsValue, type Selection } from "./selection.ts";
+import {
+  answerNeeded,
+  arrivalSubject,
+  unansweredIds,
+  unansweredText,
+  type EntryDecider,
+} from "./unanswered.ts";
 import { printedCommand } from "../../message/printed-command.ts";
 import { routeValue } from "../queue/route-names.ts";
 
@@ -30,6 +37,7 @@ const chooseSql = (filter: Selection): string => `
 with chosen as (
   update inbox.quarantine q set decision_id = $14::text::bigint
    where q.status = 'open' and q.decision_id is null and ${canBeDecided} and ${hasId("$15")} and ${matchesRoute(filter, "$16")}
+     and q.id <> all ($17::text::bigint[])
   returning q.id
 )
 select count(*)::int from chosen`;
@@ -80,14 +88,17 @@ export async function decide(
   store: StoreCore,
   kind: DecisionKind,
   id: string,
-  decider: Decider,
+  decider: EntryDecider,
 ): Promise<string> {
   if (!isRowId(id)) throw entryMissing(id);
+  const unanswered = await unansweredIds(store, { ids: [id] }, { ...decider, kind });
+  if (unanswered.length > 0) throw answerNeeded(store, id);
+  const subject = { id, ...arrivalSubject(decider) };
   return transaction(store, async (connection) => {
     // The function decide does not know `conflictsWithLate`, `earlierRepairs` and `isFromReplay`.
     const obstacle = await obstacleTo(connection, kind, id);
     if (obstacle !== undefined) throw obstacle;
-    const decision = await insertDecision(connection, decider, { kind, subject: { id }, matched: 1 });
+    const decision = await insertDecision(connection, decider, { kind, subject, matched: 1 });
     const values = [decision, kind, numberArray([id])];
     const reached = await onlyValue<number>(connection.rows(decideSql, values));
     if (reached === 0) throw (await obstacleTo(connection, kind, id)) ?? entryMissing(id);
@@ -110,16 +121,17 @@ export async function decideMany(
   store: StoreCore,
   kind: DecisionKind,
   filter: Selection,
-  { expected, shown, ...decider }: Decider & Expected,
+  { expected, shown, ...decider }: EntryDecider & Expected,
 ): Promise<string> {
   const chosen = { ...filter, ids: shown ?? filter.ids };
   if (kind === "retry") await refuseRetryOfRepaired(store, chosen);
   const values = [...filterValues(store, { ...filter, status: "open" }), kind];
-  const chosenBy = [idsValue(chosen), await routeValue(store, filter.route)];
+  const unanswered = await unansweredIds(store, chosen, { ...decider, kind });
+  const chosenBy = [idsValue(chosen), await routeValue(store, filter.route), numberArray(unanswered)];
   const decision = {
     kind,
     queue: queueOf(filter),
-    subject: { ...filter },
+    subject: { ...filter, ...arrivalSubject(decider) },
     matched: expected,
     finished: false,
   };
@@ -129,7 +141,8 @@ export async function decideMany(
     if (matched === expected || shown !== undefined) return id;
     throw new InboxError(
       "count-changed",
-      `${matched} open entries match, not ${expected}. Nothing was decided. Look again, and confirm the new number.`,
+      `${matched} open entries match, not ${expected}. Nothing was decided. Look again, and confirm the new number.` +
+        (unanswered.length > 0 ? ` ${unansweredText(unanswered.length)}` : ""),
     );
   });
 }

@@ -9,7 +9,8 @@ import { lookAgain } from "../queue/parked.ts";
 import { queueOf } from "../queue/queue-name.ts";
 import { isoOf } from "../queue/stored-parameters.ts";
 import { obstacleTo, takenIdAdvice } from "./decide.ts";
-import { insertDecision, type Decider } from "./decision.ts";
+import { insertDecision } from "./decision.ts";
+import { arrivalSubject, type EntryDecider } from "./unanswered.ts";
 import { placesOfCopies, refuseOtherRepair } from "../many-schemas/other-repairs.ts";
 import type { Body } from "../sealer.ts";
 import type { QuarantineRow } from "./quarantine-row.ts";
@@ -113,7 +114,7 @@ export async function repair(
   store: StoreCore,
   entry: Repaired,
   request: Repair,
-  decider: Decider,
+  decider: EntryDecider,
 ): Promise<string> {
   const queue = queueOf(entry)!;
   const { identity, key, type, fingerprint } = request;
@@ -129,7 +130,7 @@ export async function repair(
     if (refused !== undefined || locked === undefined)
       throw refused ?? new InboxError("entry-missing", "The entry is gone.");
     const { position } = locked;
-    const subject = { id: entry.id };
+    const subject = { id: entry.id, ...arrivalSubject(decider) };
     const decision = await insertDecision(connection, decider, { kind: "repair", subject, matched: 1 });
     const { headers, payload, keyId } = body;
     void connection.rows(markSql, [

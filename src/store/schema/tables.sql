@@ -353,6 +353,10 @@ create table inbox.attempt (
   source           text collate "C",
   -- It was made before the upgrade to 0.14.0, when an effect that may have arrived was repeated for 23 hours. See repeatable_for.
   predates_window  boolean not null default false,
+  -- What a relay says about its destination: its retry.idempotencyWindowMs, and the forms in which it sends the idempotency key.
+  -- Null: a message, a relay that has died, or a release before 0.14.0.
+  window_ms        bigint default nullif(current_setting('transactional_inbox.window_ms', true), '')::bigint,
+  key_forms        text collate "C" default nullif(current_setting('transactional_inbox.key_forms', true), ''),
   constraint attempt_outcome check (outcome in ('failed', 'sent', 'ambiguous', 'rejected', 'expired'))
 );
 create index attempt_digest on inbox.attempt (digest);

@@ -127,6 +127,7 @@ export const resendOperations: Operations = {
     const [entry] = await admin.listQuarantine(partner);
     await admin.repair(entry!.id, { payload: "1" }, ann);
     await consumer.runDue({ timeLimitMs: 120_000 });
+    await admin.countQuarantine(partner, "retry");
     await admin.decideMany("discard", partner, { ...ann, expected: 1 });
     const [digest] = await column("select digest_of('>partner', '', 'sender', 'forgotten')");
     for (const table of ["effect", "attempt", "effect_key"])

@@ -94,7 +94,7 @@ const ledger = "consumer fingerprint_mode handler_version fingerprint origin";
 
 /** The other columns. They hold names from the program or the broker, the inbox's own words, hashes or counts. */
 export const ownText: Readonly<Record<string, string>> = {
-  attempt: "queue outcome handler_version code source",
+  attempt: "queue outcome handler_version code source key_forms",
   bookmark: "consumer source position",
   breaker: "queue name state",
   cancellation: "queue",

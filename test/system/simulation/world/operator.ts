@@ -9,6 +9,9 @@ import type { World } from "./world.ts";
 
 export const decider = { by: "ann", why: "the simulation" };
 
+/** The simulation's receivers never forget a key, so a retry is always safe. */
+const answering = { ...decider, notArrived: true };
+
 /** An entry in quarantine, and what it is a copy of. */
 export interface Entry {
   readonly schema: string;
@@ -152,7 +155,7 @@ export async function decideMany(world: World, random: Random): Promise<string |
     ...(row.consumer ? { consumer: row.consumer } : { destination: row.destination }),
   };
   const admin = world.admin(schema);
-  const expected = await admin.countQuarantine(filter, "retry");
+  const expected = await admin.countQuarantine(filter, "retry", { notArrived: true });
   const wrong = await refusalOf(
     world,
     admin.decideMany("retry", filter, { ...decider, expected: expected + 1_000 }),
@@ -165,7 +168,7 @@ export async function decideMany(world: World, random: Random): Promise<string |
   for (const entry of await openEntries(world))
     if (entry.schema === schema && entry.row.code === row.code && queueOf(entry.row) === queueOf(row))
       noteDecision(world, entry, "retry");
-  const refusal = await refusalOf(world, admin.decideMany("retry", filter, { ...decider, expected }));
+  const refusal = await refusalOf(world, admin.decideMany("retry", filter, { ...answering, expected }));
   if (refusal !== undefined && refusal.code !== "count-changed") throw refusal;
   return `${expected} with ${row.code}${refusal ? ", refused" : ""}`;
 }
@@ -216,7 +219,7 @@ async function carryOut(world: World, entry: Entry, kind: Choice): Promise<void>
     message!.repairedIn ??= schema;
     return;
   }
-  await admin.decide(kind, row.id, decider);
+  await admin.decide(kind, row.id, answering);
   if (kind !== "discard") return;
   // Without ids, a copy of a repaired message gets an entry of its own. The repair stays applied.
   if (world.setup.protect !== "ids" && message?.decision?.kind === "repair" && !isRepair) return;

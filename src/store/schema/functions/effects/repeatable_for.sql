@@ -1,6 +1,6 @@
 -- For how many more milliseconds a provider will recognize a repeat of an effect that may have arrived. The window begins with the first
--- such attempt, and lasts former_ms if that attempt predates_window. Only a decision after the window's end begins another one: before
--- that, the operator may have relied on the idempotency key. Null: no such attempt counts.
+-- such attempt, and lasts former_ms if that attempt predates_window. Only a decision after the window's end begins another one, and only if
+-- it says that the effect has not arrived. Without former_ms, any such decision does. Null: no such attempt counts.
 create or replace function inbox.repeatable_for(effect bigint, window_ms bigint, former_ms bigint)
 returns float8
 language plpgsql
@@ -28,10 +28,11 @@ begin
     if not found then
       return null;
     end if;
-    ends_at := attempt.at + case when attempt.is_over then 0 when attempt.predates_window then former_ms else window_ms end
-                            * interval '1 millisecond';
+    ends_at := attempt.at + case when attempt.is_over then 0 when attempt.predates_window then coalesce(former_ms, window_ms)
+                                 else window_ms end * interval '1 millisecond';
     select min(q.at) into decided_at
-      from (select o.decided_at as at from inbox.quarantine o where o.digest = w.digest offset 0) q where q.at > ends_at;
+      from (select o.decided_at as at, o.decision_id from inbox.quarantine o where o.digest = w.digest offset 0) q
+     where q.at > ends_at and (former_ms is null or (select d.subject -> 'notArrived' = 'true' from inbox.decision d where d.id = q.decision_id));
     exit when decided_at is null;
   end loop;
   return extract(epoch from ends_at - asked_at) * 1000;

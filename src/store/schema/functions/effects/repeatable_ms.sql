@@ -1,10 +1,10 @@
--- repeatable_for with the 23 hours of 0.13.0, whose relays call this.
+-- repeatable_for with the 23 hours of 0.13.0, whose relays call this. Its commands cannot say that an effect has not arrived.
 create or replace function inbox.repeatable_ms(effect bigint)
 returns float8
 language plpgsql
 set jit = off
 as $$
 begin
-  return inbox.repeatable_for(effect, 82800000, 82800000);
+  return inbox.repeatable_for(effect, 82800000, null);
 end
 $$;
