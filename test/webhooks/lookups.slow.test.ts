@@ -141,6 +141,15 @@ for (const [name, pool] of Object.entries(pools)) {
     assert.deepEqual(await bookings(), ["checked: a", "pay: b", "checked: c"]);
   });
 
+  test(`${name}: a lookup runs once although its idle connection has ended`, async (t) => {
+    const { send, seen, proxy, bookings } = await api(t, { pool });
+    await send("a", "unknown");
+    proxy.dropReplyTo("into booking");
+    await seen.query!("insert into booking (entry) values ('once')");
+    proxy.cutAll();
+    assert.deepEqual([await send("b", "unknown"), await bookings()], [401, ["once"]]);
+  });
+
   test(`${name}: a lookup ends behind a locked table, and on a silent connection`, async (t) => {
     const { send, proxy, lockCallers, blocked } = await api(t, { pool });
     assert.equal(await send("a", "known"), 204);

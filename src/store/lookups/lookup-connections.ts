@@ -1,10 +1,12 @@
-import { ignore } from "../../errors.ts";
+import { codeOf, ignore } from "../../errors.ts";
 import { Permits } from "../../util/permits.ts";
 import { connectInTime } from "../drivers/connect-in-time.ts";
 import type { Driver, DriverBeside, DriverConnection } from "../drivers/driver.ts";
 
 /** As long as a pool of `pg` keeps an idle connection. */
 const idleMs = 10_000;
+
+type Use<T> = (connection: DriverConnection) => Promise<T>;
 
 interface Idle {
   readonly beside: DriverBeside;
@@ -29,10 +31,23 @@ export class LookupConnections {
     this.#driver = driver;
   }
 
-  /** Runs `use`, which must give the connection back. Rejects with `store-unavailable` if it gets none in `timeoutMs`. */
-  async with<T>(timeoutMs: number, use: (connection: DriverConnection) => Promise<T>): Promise<T> {
-    const beside = this.#takeIdle() ?? (await this.#open());
-    if (beside === undefined) return this.#withPooled(timeoutMs, use);
+  /**
+   * Runs `use`, which must give the connection back. Rejects with `store-unavailable` if it gets none in `timeoutMs`. An idle connection
+   * may have ended unnoticed, as in a restart, so `use` runs again on a new one if it rejects with `connection-lost`.
+   */
+  async with<T>(timeoutMs: number, use: Use<T>): Promise<T> {
+    const idle = this.#takeIdle();
+    try {
+      if (idle !== undefined) return await this.#withBeside(idle, timeoutMs, use);
+    } catch (error) {
+      if (codeOf(error) !== "connection-lost") throw error;
+      void this.close();
+    }
+    const beside = await this.#open();
+    return beside === undefined ? this.#withPooled(timeoutMs, use) : this.#withBeside(beside, timeoutMs, use);
+  }
+
+  async #withBeside<T>(beside: DriverBeside, timeoutMs: number, use: Use<T>): Promise<T> {
     const connection = await beside.driver.connect(timeoutMs).catch((error: unknown) => {
       void beside.close();
       throw error;
@@ -64,7 +79,7 @@ export class LookupConnections {
     return this.#driver.beside?.() ?? this.#driver.loadBeside?.();
   }
 
-  async #withPooled<T>(timeoutMs: number, use: (connection: DriverConnection) => Promise<T>): Promise<T> {
+  async #withPooled<T>(timeoutMs: number, use: Use<T>): Promise<T> {
     if (this.#inPool === undefined) process.emitWarning(throughPool, { code: "INBOX_OPTION" });
     const permits = (this.#inPool ??= new Permits(1));
     const giveBack = await connectInTime(

@@ -42,25 +42,26 @@ export async function runLookup(connection: DriverConnection, statement: Stateme
   }
 }
 
-/** Only a transaction can carry the time limit through a pooler. With `pg`, all four statements travel together. */
+/** Only a transaction can carry the time limit through a pooler. The commit waits for the answer, so `connection-lost` means that nothing was done. */
 async function committed(connection: DriverConnection, statement: Statement): Promise<QueryResult> {
   const { text, values, name, rowMode, types } = statement;
   void connection.query("begin isolation level read committed");
   const limited = connection.query(`set local statement_timeout = ${longestMs}`);
   // If postgres.js cannot convert a value, it loses the statements around it.
-  const isAlone = connection.sendsAll === undefined;
-  if (isAlone) await limited;
-  const answer = connection.query(text, values, { name, rowMode, types });
-  const expected = expectedRows(statement, true);
-  const wrongCount =
-    isAlone || expected !== undefined
-      ? await answer.then((result) => unexpectedRows(statement, expected, result), ignore)
-      : undefined;
-  const ending = connection.query(wrongCount ? "rollback" : "commit");
-  await ending.catch(ignore);
-  const result = await answer;
-  await ending;
-  if (wrongCount) throw wrongCount;
+  if (connection.sendsAll === undefined) await limited;
+  let result: QueryResult;
+  try {
+    result = await connection.query(text, values, { name, rowMode, types });
+    const wrongCount = unexpectedRows(statement, expectedRows(statement, true), result);
+    if (wrongCount !== undefined) throw wrongCount;
+  } catch (error) {
+    await connection.query("rollback").catch(ignore);
+    throw error;
+  }
+  await connection.query("commit").catch((error: unknown) => {
+    if (codeOf(error) !== "connection-lost") throw error;
+    throw new InboxError("commit-unknown", "The connection to PostgreSQL was lost at the end of a lookup.");
+  });
   return result;
 }
 
