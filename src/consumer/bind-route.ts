@@ -82,6 +82,7 @@ export function routeOf(
       isOwn: receiving?.isOwn,
       keepingOf: receiving?.keepingOf,
       commitsRefusal: choice === "idempotency-key",
+      commitsRedirect: webhook?.redirectsCommit,
       returnsResponse: (definition.keepResults ?? keepResults) !== true,
     };
     const handler = throughView(given, shown);

@@ -89,6 +89,8 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
       ? byType(Object.fromEntries(types.map((type) => [type, handler])), { others: "ignore" })
       : handler,
   } as ConsumerDefinition["routes"][string];
+  if (world.has("keep-nothing") && isAtLeast(world.job.version, "0.14.0"))
+    Object.assign(route, { webhook: { ...route.webhook, ignoredStatus: 204 } });
   const own = world.has("own-routes") ? ownRoutesOf(world) : undefined;
   return define({
     ...(Object.assign({}, ...features.map((feature) => feature.consumer)) as object),
