@@ -186,9 +186,11 @@ export class Service {
             body: JSON.stringify({ id }),
             headers: { "content-type": "application/json" },
           };
-          const { status } = await route.fetch(new Request("http://shop.test/webhook", init));
-          if (status !== 204) this.#errors.set(id, await this.#setting.database.errorOf(id));
-          return status === 204;
+          const response = await route.fetch(new Request("http://shop.test/webhook", init));
+          // A call reports an ignored message as applied too.
+          const isDone = response.ok || ((await response.json()) as { code: string }).code === "ignored";
+          if (!isDone) this.#errors.set(id, await this.#setting.database.errorOf(id));
+          return isDone;
         }),
       );
     const messages = ids.map((id) => ({ producer: "shop", id, json: {} }));

@@ -143,8 +143,9 @@ const ordinaryCases: readonly Case[] = [
   ...(["pause-route", "broken-release", "broken-type", "service-down"] as const).map((event) =>
     caseWith(["github", event]),
   ),
-  // The only event with a permanent error, for the route that has no quarantine.
+  // The only event with a permanent error, for the routes that have no quarantine.
   caseWith(["keep-nothing", "repair"]),
+  caseWith(["idempotency-key", "repair", "broken-release"]),
   // A route that keeps no order has its own rules for stored webhooks.
   caseWith(["stripe", "versions", "refuses"]),
   caseWith(["keep-failed", "idempotent", "refuses"]),

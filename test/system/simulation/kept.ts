@@ -35,6 +35,18 @@ const lasting = {
   maxElapsedMs: undefined,
 } as const;
 
+/** A service whose callers act on its answers. */
+const ofRequests = {
+  ...lasting,
+  from: undefined,
+  ways: ["orders", "http"],
+  keepsNothing: true,
+  byType: false,
+  ignoresCopies: false,
+  sharedKeys: false,
+  times: "none",
+} as const;
+
 const numbered = (...kinds: readonly StepKind[]): Kept["steps"] =>
   kinds.map((kind, index) => [kind, index + 1]);
 
@@ -71,6 +83,22 @@ function movesFrom({ commit: from, version }: (typeof rollingReleases)[number]):
 /** By seed. `--kept` and `--cover` play them all. */
 export const keptHistories: ReadonlyMap<number, Kept> = new Map<number, Kept>([
   ...movesFrom(rollingReleases.at(-1)!),
+  [
+    // Requests with an Idempotency-Key meet a broken handler, a kill and an outage, and come again.
+    1400101,
+    {
+      setup: { ...ofRequests, idempotencyKey: true },
+      steps: numbered("send", "send", "handler", "send", "kill", "send", "outage", "send", "redrive"),
+    },
+  ],
+  [
+    // Each browser that is sent on has been booked.
+    1400102,
+    {
+      setup: { ...ofRequests, redirects: true },
+      steps: numbered("send", "send", "kill", "send", "send", "redrive"),
+    },
+  ],
   [
     // Conflicts go to quarantine in the default schema while their tenant's schema is locked. They come again after the decisions.
     600003,

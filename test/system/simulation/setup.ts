@@ -22,6 +22,10 @@ export interface Setup {
   readonly storesWebhooks: boolean;
   /** Whether the route has `keepFailed: false`. Only with the webhooks `function` and `vendor`, which otherwise have `true`. */
   readonly keepsNothing?: boolean;
+  /** Whether that route takes an `Idempotency-Key`. Its messages have no key, type or time, so only kept histories have it. */
+  readonly idempotencyKey?: boolean;
+  /** Whether that route has `redirectsCommit`, and its handler answers 303. Only with the form `tx`, in kept histories. */
+  readonly redirects?: boolean;
   /** Whether the handler reads a header that `keepHeaders` lists. Only with the webhook `vendor`. */
   readonly readsPageToken?: boolean;
   /** Whether the format's `producer` is a function. */

@@ -84,7 +84,6 @@ export const events = {
   },
   repair: {
     heldBackBy: outages,
-    excludes: { "idempotency-key": "the caller gets the error, and sends a new request" },
     begin: sendFaulty,
     command: repair,
     end: finishRepair,

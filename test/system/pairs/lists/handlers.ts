@@ -51,6 +51,13 @@ export const handlers = {
   statement: { heldBackBy: noResults, handle: (run) => booking(run) },
   "read-write": { heldBackBy: noResults, handle: (run, tx) => readThenWrite(run, tx, () => sleep(20)) },
   body: { heldBackBy: noResults, handle: (run, tx) => respond(run, tx, 200) },
+  redirects: {
+    since: "0.14.0",
+    needs: ["keep-nothing"],
+    ownCases: ["effects,replicas,broken-release"],
+    heldBackBy: noResults,
+    handle: (run, tx) => respond(run, tx, 303),
+  },
   refuses: {
     heldBackBy: noResults,
     hasHappened: ended("refused"),

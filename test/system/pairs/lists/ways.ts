@@ -70,7 +70,9 @@ function posting(
       },
     });
     const response = await posted.run(delivery, () => replica.fetch(delivery.request!));
-    const { ok, status } = response;
+    const { status } = response;
+    // A browser goes on to the page that reports success.
+    const ok = response.ok || status === 303;
     return {
       status: String(status),
       isTaken: ok,

@@ -164,8 +164,8 @@ const answered: Rule = function* (world, bookings) {
       .some((one) => one.answer?.status === "403" && one.answeredAt < sentAt);
     if (followsRefusal && answer.isTaken && !isApplied)
       yield { promise: "a refusal is not a 2xx", detail: `${detail}, after a 403`, about: delivery };
-    if (world.has("keep-nothing") && request && answer.isTaken && !answer.saysApplied)
-      yield { promise: "keepFailed: false stores nothing", detail, about: delivery };
+    if (world.isRequest && request && answer.isTaken && !answer.saysApplied)
+      yield { promise: "a request is not stored", detail, about: delivery };
 
     // The run for a letter's last duplicate does not make up for an earlier copy.
     const dueAt =

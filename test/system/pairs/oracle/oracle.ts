@@ -168,11 +168,11 @@ export class Oracle {
       ...journal.log.filter((line) => line.includes(credential)),
     ];
     if (place !== undefined) this.fail("no credential is stored", `it is in: ${place}`);
-    if (!this.#world.has("keep-nothing")) return;
+    if (!this.#world.isRequest) return;
     const rows = [...(await operator.waiting()), ...(await operator.quarantined())];
     for (const { consumer, producer, messageId } of rows)
       if (consumer?.includes("#") === false && !producer?.startsWith(">"))
-        this.fail("keepFailed: false stores nothing", `${messageId} is stored for ${consumer}`);
+        this.fail("a request is not stored", `${messageId} is stored for ${consumer}`);
   }
 
   /** A route that keeps nothing has answered a paused or failing database's webhooks with 503. */

@@ -33,7 +33,7 @@ export type PromiseName =
   | "an answer is true"
   | "a refusal is not a 2xx"
   | "a refusal rolls back"
-  | "keepFailed: false stores nothing"
+  | "a request is not stored"
   | "a caller gets the handler's answer"
   | "a repeat runs the handler"
   | "a repeat gets the handler's answer"

@@ -8,11 +8,13 @@ import type { World } from "./world.ts";
 const findEntry = async ({ operator }: World) =>
   (await operator.quarantined()).find(({ messageId }) => messageId === "faulty");
 
-/** Sends the faulty letter, and prepares the command that repairs it. With `keepFailed: false`, there is nothing to repair. */
+/** Sends the faulty letter, and prepares the command that repairs it. If its caller acts on the answer, there is nothing to repair. */
 export async function sendFaulty(world: World): Promise<void> {
   const { journal, oracle, fleet, job } = world;
+  // Earlier releases answer such a request with 202.
+  if (world.has("idempotency-key") && !world.isRequest) return;
   await deliver(world, journal.write("faulty", "q", "faulty"));
-  if (world.has("keep-nothing")) {
+  if (world.isRequest) {
     const { status } = journal.deliveries.at(-1)!.answer!;
     if (status !== "422") oracle.fail("an answer is true", `the faulty letter got ${status}`);
     return;

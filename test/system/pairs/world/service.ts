@@ -90,7 +90,9 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
       : handler,
   } as ConsumerDefinition["routes"][string];
   if (world.has("keep-nothing") && isAtLeast(world.job.version, "0.14.0"))
-    Object.assign(route, { webhook: { ...route.webhook, ignoredStatus: 204 } });
+    Object.assign(route, {
+      webhook: { ...route.webhook, ignoredStatus: 204, redirectsCommit: world.has("redirects") },
+    });
   const own = world.has("own-routes") ? ownRoutesOf(world) : undefined;
   return define({
     ...(Object.assign({}, ...features.map((feature) => feature.consumer)) as object),

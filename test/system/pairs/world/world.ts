@@ -1,4 +1,5 @@
 import type { Case, Name } from "../cases.ts";
+import { isAtLeast } from "../../../releases/releases.ts";
 import type { Feature } from "../lists/entry.ts";
 import { features, type Driver, type Host } from "../lists/features.ts";
 import type { Handler } from "../lists/handlers.ts";
@@ -80,6 +81,11 @@ export class World {
 
   get isHttp(): boolean {
     return this.way.route?.webhook !== undefined;
+  }
+
+  /** Whether the caller acts on the answer, so that a letter is applied now or never. */
+  get isRequest(): boolean {
+    return this.has("keep-nothing") || (this.has("idempotency-key") && isAtLeast(this.job.version, "0.14.0"));
   }
 
   get hasTroubles(): boolean {

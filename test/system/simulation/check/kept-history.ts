@@ -1,6 +1,5 @@
 import { consumer, type Body } from "../protocol.ts";
-import type { Evidence } from "./safety.ts";
-import { groupBy } from "./group-by.ts";
+import { byKey, type Evidence } from "./safety.ts";
 
 /** A row of the inbox's table `inbox_history`. */
 export interface Remembered {
@@ -38,7 +37,7 @@ export function checkHistory(evidence: Evidence, { before, after }: Remembering)
   checkIgnored(evidence, after);
   // There, a repeat is booked again, and moves its row to the end.
   if (setup.protect === "idempotent") return;
-  for (const rows of groupBy(booked, ({ key }) => key)) {
+  for (const rows of byKey(setup, booked)) {
     const names = rows.map(({ id }) => id);
     const order = applied.map(nameOf).filter((name) => names.includes(name));
     journal.expect(historyPromise, order.join() === names.join(), `the order is ${order.join()}`, names[0]);

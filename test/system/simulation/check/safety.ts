@@ -19,6 +19,13 @@ export const lostPromise = "all that was acknowledged is applied, waiting or in 
 export const givenUpPromise = "a verified webhook is not left to its sender";
 export const doubledPromise = "one commit for each id";
 
+/** Groups bookings by their key. Requests with an Idempotency-Key have none, so they run side by side. */
+export const byKey = ({ idempotencyKey }: Setup, bookings: readonly Booking[]): Booking[][] =>
+  groupBy(
+    bookings.filter(({ way }) => way !== "http" || idempotencyKey !== true),
+    ({ key }) => key,
+  );
+
 /** Adds each broken promise to the journal. */
 export function checkSafety(evidence: Evidence): void {
   const named = [...evidence.journal.sent.values()].filter(
@@ -28,7 +35,7 @@ export function checkSafety(evidence: Evidence): void {
   checkAcknowledged(evidence);
   checkCommits(evidence, sent);
   const live = evidence.bookings.filter(({ by }) => by === consumer);
-  for (const rows of groupBy(live, ({ key }) => key)) {
+  for (const rows of byKey(evidence.setup, live)) {
     checkOrder(evidence, rows, sent);
     checkTurns(evidence, rows);
   }

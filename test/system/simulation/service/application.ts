@@ -181,7 +181,8 @@ async function readThenBook(
     void sleep(5)
       .then(() => tx.query(row))
       .catch(() => undefined);
-  return verdict;
+  const redirects = setup.redirects === true && way === "http";
+  return verdict ?? (redirects ? Response.redirect("http://localhost/thank-you", 303) : undefined);
 }
 
 function slownessOf({ by }: Application, message: Message): number {

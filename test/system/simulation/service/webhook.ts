@@ -20,7 +20,7 @@ export const headersOf = (id: string | undefined, signed: string): Record<string
   "x-shop-token": credential,
   [pageHeader]: "1",
   "x-shopify-shop-domain": "books.myshopify.com",
-  ...(id === undefined ? {} : { "x-github-delivery": id, "x-shopify-webhook-id": id }),
+  ...(id === undefined ? {} : { "x-github-delivery": id, "x-shopify-webhook-id": id, "idempotency-key": id }),
 });
 
 const isGenuine = ({ headers, body }: { readonly headers: Headers; readonly body: Uint8Array }): boolean =>
@@ -48,7 +48,7 @@ const listOf = ({ core }: Product, setup: Setup): Format =>
 
 interface Reading {
   /** A sender brings its own. */
-  readonly format?: Format;
+  readonly format?: Format | "idempotency-key";
   readonly webhook: Webhook;
 }
 
@@ -60,6 +60,7 @@ export function webhookOf(product: Product, setup: Setup): Reading {
     path: "/http",
     // Its sender does not need to know that a newer version came first.
     ...(setup.keepsNothing === true && { ignoredStatus: 204 }),
+    ...(setup.redirects === true && { redirectsCommit: true }),
     ...(setup.storesWebhooks && { storeAfterMs }),
     ...(setup.readsPageToken === true && { keepHeaders: [pageHeader] }),
   };
@@ -70,6 +71,10 @@ function readingOf(product: Product, setup: Setup): Reading {
   const format = formatOf(product, setup);
   const tenant = setup.tenants.length === 0 ? {} : { tenantFrom: { path: "/tenant" } };
   const keepFailed = setup.keepsNothing !== true;
+  if (setup.idempotencyKey === true) {
+    const principal = () => ({ tenant: "", producer: partsOf(setup).producer });
+    return { format: "idempotency-key", webhook: { verify: isGenuine, principal } };
+  }
   switch (setup.webhook) {
     case "unsigned":
       return { format, webhook: { verify: () => true, keepFailed } };

@@ -119,8 +119,9 @@ export interface Answer {
   readonly body?: string;
 }
 
+/** A 303 sends its caller on to the page that reports success. */
 export const isSuccess = ({ status }: Answer): boolean =>
-  status !== "timeout" && status >= 200 && status < 300;
+  status === 303 || (status !== "timeout" && status >= 200 && status < 300);
 
 /** GitHub waits ten seconds. A busy machine gets more, but less than a handler's timeout. */
 const senderTimeoutMs = 25_000;
