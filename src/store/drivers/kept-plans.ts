@@ -13,6 +13,7 @@ export const smallTables: readonly string[] = [
   "producer_slots",
   "replay",
   "replay_memory",
+  "result_route",
   "retention",
   "retention_guard",
   "route",

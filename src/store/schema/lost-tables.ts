@@ -31,6 +31,7 @@ export const tablesByVersion = (): Readonly<Record<number, readonly string[]>> =
   57: ["producer_slots", "unsorted_queue"],
   64: ["confirmation"],
   75: ["route_identity"],
+  82: ["result_route"],
 });
 
 /** Returns the tables of a schema at this version. */

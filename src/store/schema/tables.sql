@@ -516,6 +516,18 @@ alter table inbox.effect_bundle
   alter column ids set storage external, alter column keys set storage external,
   alter column headers set storage external, alter column payloads set storage external;
 
+-- The route that gets the fate of a producer's effects at a destination. The newest row counts. Rows are only added, so that an
+-- application's transaction can add one without making others wait.
+create table inbox.result_route (
+  queue        text collate "C" not null,
+  producer     text collate "C" not null,
+  declared_at  timestamptz not null default clock_timestamp(),
+  consumer     text collate "C" not null,
+  -- As in waiting. Null: the destination no longer has a resultRoute.
+  source       text collate "C",
+  constraint result_route_pkey primary key (queue, producer, declared_at)
+);
+
 -- One row for each effect with an id of the user's, if its destination sends ids as idempotency keys. Written before the first
 -- attempt, never changed, and deleted with the effect.
 create table inbox.effect_key (

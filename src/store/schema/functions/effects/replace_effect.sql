@@ -24,14 +24,12 @@ begin
     seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
   end if;
   effect := seen.effect;
-  if effect.source = '(resend)' then
+  if effect.source = '(resend)' or seen.standing = 'sent' then
     return 'already-sent';
   elsif seen.standing in ('locked', 'in-hand') and new_key is not null and new_key is distinct from effect.message_key then
     return 'other-key';
   elsif seen.standing = 'unknown' then
     return 'unknown';
-  elsif seen.standing = 'sent' then
-    return 'already-sent';
   elsif seen.standing = 'in-hand' or seen.unclear then
     return 'may-have-been-sent';
   elsif seen.standing = 'ended'

@@ -24,6 +24,7 @@ declare
   failed_at timestamptz;
   due timestamptz[];
   failed record;
+  ending record;
 begin
   -- Each lease once, or the next statement would compare each slot with each verdict.
   select min(n.slot), max(n.slot), array_agg(n.slot), array_agg(n.token) into low, high, valid_slots, valid_tokens
@@ -44,6 +45,16 @@ begin
                       from unnest(tokens, positions, outcomes) with ordinality as v (token, position, outcome, n) order by v.n);
   end if;
   if cardinality(positions) > 0 then
+    for ending in select distinct on (v.position) v.* from unnest(slots, tokens, positions, states, outcomes) with ordinality as v (slot, token, position, state, outcome, n)
+                   where v.state is null and v.token = valid_tokens[array_position(valid_slots, v.slot)]
+                     and exists (select from inbox.result_route r where r.queue = queue_name) order by v.position loop
+      -- The outcome rejected: its endpoint is gone.
+      continue when inbox.report_effect(ending.position, replace(ending.outcome, 'rejected', 'expired'), ending.outcome = 'sent', results[ending.n]);
+      -- It may have arrived, so it waits for an operator.
+      states[ending.n] := 'quarantined'; outcomes[ending.n] := 'rejected'; codes[ending.n] := 'destination-unclear';
+      groups[ending.n] := '42bd574b6f8455dd'; shapes[ending.n] := 'The effect will not be sent again, but it may have arrived.';
+      errors[ending.n] := case when ending.outcome = 'expired' then 'An earlier attempt may have arrived. The lifetime of the effect is over.' else errors[ending.n] end;
+    end loop;
     if inbox.keeps_effects(queue_name) then
       perform inbox.keep_effects(array_agg(v.position), array_agg(v.outcome), null, false)
          from unnest(slots, tokens, positions, states, outcomes) as v (slot, token, position, state, outcome)

@@ -1,6 +1,6 @@
 -- Says of each of these effects whether it had expired unsent by counted_at, and can get a new lifetime: queued, erased, waiting if it has
--- one already, reused if it has ended in another way since, or later if it had not expired by then. With a lifetime in milliseconds, it
--- renews those that can. families and reserved: as in effect_key. At read committed.
+-- one already, reused if it has ended in another way since or a resultRoute has got its fate, or later if it had not expired by then.
+-- With a lifetime in milliseconds, it renews those that can. families and reserved: as in effect_key. At read committed.
 create or replace function inbox.renew_effects(digests uuid[], families uuid[], reserved uuid[], counted_at timestamptz, lifetime bigint)
 returns text[]
 language plpgsql
@@ -48,6 +48,8 @@ begin
     answers[n] := case when w.state in ('ready', 'scheduled', 'behind') and w.expires_at <= counted_at and w.source = '' then 'queued'
                        when w.state <> 'discarded' then 'waiting'
                        when h.outcome is distinct from 'expired' or f.requested_at > h.handled_at or last_outcome <> 'expired' then 'reused'
+                       when (select r.source from inbox.result_route r where r.queue = h.consumer and r.declared_at <= h.handled_at
+                                and r.producer in (h.producer, split_part(h.producer, '#', 1)) order by r.declared_at desc limit 1) is not null then 'reused'
                        when h.expires_at > counted_at then 'later'
                        when h.headers is null then 'erased'
                        else 'queued' end;
