@@ -101,6 +101,7 @@ export function defineConsumer<
   const Targets = object,
   const FailureRoutes = object,
   Kind = unknown,
+  const ResultRoutes = object,
 >(
   definition: GivenDefinition<
     Pool,
@@ -108,7 +109,7 @@ export function defineConsumer<
     OrEvents<Complete<Payloads, Routes>, Events>,
     Complete<Bodies & Routed<Targets, Payloads>, Destinations>,
     NoInfer<"orm" extends Given ? Orm : undefined>,
-    Allowed<Destinations, Routes, Targets, FailureRoutes>
+    Allowed<Destinations, Routes, Targets, FailureRoutes, ResultRoutes>
   > &
     Partial<Record<Given, unknown>> & {
       readonly routes?: Record<Routes, unknown> &
@@ -118,7 +119,8 @@ export function defineConsumer<
       readonly destinations?: Record<Destinations, unknown> &
         Stating<"validate", Bodies> &
         Stating<"route", Targets> &
-        Stating<"failureRoute", FailureRoutes>;
+        Stating<"failureRoute", FailureRoutes> &
+        Stating<"resultRoute", ResultRoutes>;
     },
 ): Consumer<Routes, EffectsOf<Complete<Bodies & Routed<Targets, Payloads>, Destinations>>, Payloads> {
   return createConsumer(definition as unknown as ConsumerDefinition, undefined);
@@ -138,8 +140,12 @@ type Routed<Targets, Payloads> = {
 };
 
 /** A destination with a type annotation names any `string` as its route, so only the check at run time can refuse it. */
-type Allowed<Names extends string, Routes, Targets, Failures> = NoInfer<{
-  [Name in Names]: Routes | AnyText<Targets[Name & keyof Targets]> | AnyText<Failures[Name & keyof Failures]>;
+type Allowed<Names extends string, Routes, Targets, Failures, Results> = NoInfer<{
+  [Name in Names]:
+    | Routes
+    | AnyText<Targets[Name & keyof Targets]>
+    | AnyText<Failures[Name & keyof Failures]>
+    | AnyText<Results[Name & keyof Results]>;
 }>;
 
 type AnyText<Given> = Given extends string ? (string extends Given ? string : never) : never;

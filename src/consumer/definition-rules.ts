@@ -142,10 +142,15 @@ export const ownReceiverRules: OptionRules<Pick<Webhook, "path" | "receiver" | "
 
 export const routeWebhookRules: OptionRules<Webhook> = { ...namesOnly(webhookRules), ...ownReceiverRules };
 
-export const routeDestinationRules: OptionRules<RouteDestination> = { route: aText, failureRoute: aText };
+const reportRules: OptionRules<Omit<RouteDestination, "route">> = {
+  failureRoute: aText,
+  resultRoute: (name, field) => (name === false ? undefined : aText(name, field)),
+};
+
+export const routeDestinationRules: OptionRules<RouteDestination> = { route: aText, ...reportRules };
 
 export const madeDestinationRules: OptionRules<MadeDestination> = {
-  failureRoute: aText,
+  ...reportRules,
   via: aFunction,
   validate: aSchema,
   history: (history) => void destinationWindow(history),
@@ -156,7 +161,7 @@ const { maxBatch: _, ...ofDelivery } = destinationRules;
 export const ownDestinationRules: OptionRules<OwnDestination> = {
   deliver: aFunction,
   recipientOf: aFunction,
-  failureRoute: aText,
+  ...reportRules,
   validate: aSchema,
   history: madeDestinationRules.history,
   ...namesOnly(ofDelivery),

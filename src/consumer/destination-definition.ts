@@ -17,17 +17,29 @@ export type Deliver<Schema = unknown> = (
   context: DeliveryContext,
 ) => DeclaredResult;
 
-/** The option that every kind of destination has. `Routes`: the names of the consumer's routes. */
-interface WithFailureRoute<Routes> {
+/** The options that every kind of destination has. `Routes`: the names of the consumer's routes. */
+interface WithReports<Routes> {
   /**
    * The route that gets a message when an effect goes to quarantine or expires. The message commits with that outcome. Give the route
    * `validate: endedEffect`. A cancel or a discard sends no message. See docs/advanced/later.md. Default: none.
    */
   readonly failureRoute?: Routes | undefined;
+  /**
+   * The route that gets exactly one message for each effect, when its fate is certain: it was sent, or it has not arrived and never will.
+   * Give the route `validate: effectResult(schema)`. To remove the option, deploy `false` first. See docs/advanced/destinations.md. Default: none.
+   *
+   * @remarks
+   * The option is recorded in the database, so it also holds for commands without a module, and for relays that lack it. It covers the effects
+   * that were waiting when you added it. The route cannot have a `webhook`, or be a `failureRoute`.
+   *
+   * The message has the effect's id. If the route's consumer already has a message with that id from this destination, `#` and a number
+   * follow it, as always for a route destination that has sent the effect. `data.id` is the effect's id in any case.
+   */
+  readonly resultRoute?: Routes | false | undefined;
 }
 
 /** One of the consumer's own routes as a destination, for work that happens later. See docs/advanced/later.md. */
-export interface RouteDestination<Routes = string> extends WithFailureRoute<Routes> {
+export interface RouteDestination<Routes = string> extends WithReports<Routes> {
   /**
    * The route that gets each effect as a message when it is due, with the effect's id, tenant and key. The route's `validate` gives the
    * effect's `json` its type, and `outbox.send` checks it.
@@ -41,7 +53,7 @@ export interface RouteDestination<Routes = string> extends WithFailureRoute<Rout
 
 /** A destination to which a function of yours sends. */
 export interface OwnDestination<Schema = unknown, Routes = string>
-  extends Omit<DeliveryOptions, "maxBatch">, WithFailureRoute<Routes> {
+  extends Omit<DeliveryOptions, "maxBatch">, WithReports<Routes> {
   /**
    * A Standard Schema for the `json` of its effects. It gives them their type, and `outbox.send` checks them.
    *
@@ -77,7 +89,7 @@ export interface OwnDestination<Schema = unknown, Routes = string>
 }
 
 /** A built-in destination, or another object with `deliver` or `deliverBatch`. */
-export interface MadeDestination<Schema = unknown, Routes = string> extends WithFailureRoute<Routes> {
+export interface MadeDestination<Schema = unknown, Routes = string> extends WithReports<Routes> {
   /**
    * A Standard Schema for the `json` of its effects. It gives them their type, and `outbox.send` checks them.
    *

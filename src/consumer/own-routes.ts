@@ -1,12 +1,14 @@
-// The routes that a consumer's destinations name: as `route`, and as `failureRoute`.
+// The routes that a consumer's destinations name: as `route`, `failureRoute` or `resultRoute`.
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { ignore, InboxError, invalidOption } from "../errors.ts";
 import { schemasOfType } from "../inbox/handlers/by-type.ts";
 import { ignoresType } from "../inbox/handlers/ignoring.ts";
 import { describeIssues } from "../message/schema.ts";
 import { showValue } from "../util/show-value.ts";
+import { isEffectResult } from "../relay/effect-result.ts";
 import type { OwnRoute } from "../relay/route-destination.ts";
 import type { AskedEffect } from "../store/effects/effect.ts";
+import type { ResultRoute } from "../store/effects/result-routes.ts";
 import { jsonIn } from "./accepted-body.ts";
 import { namesOf } from "./bind-route.ts";
 import type { ConsumerDefinition } from "./definition.ts";
@@ -17,21 +19,35 @@ export const isRouteDestination = (destination: unknown): destination is RouteDe
   (destination as Partial<RouteDestination> | undefined)?.route !== undefined;
 
 /** Throws `invalid-option` if a destination names a route that the consumer does not have, or that would drop its messages. */
-export function checkRouteNames(
-  { routes, protect }: ConsumerDefinition,
-  destination: DestinationDefinition,
-): void {
-  for (const option of ["route", "failureRoute"] as const) {
+export function checkRouteNames(definition: ConsumerDefinition, destination: DestinationDefinition): void {
+  const { routes, protect } = definition;
+  for (const option of ["route", "failureRoute", "resultRoute"] as const) {
     const name = (destination as Partial<RouteDestination>)[option];
-    if (name !== undefined && !Object.hasOwn(routes, name))
+    if (name === undefined || name === false) continue;
+    if (!Object.hasOwn(routes, name))
       throw invalidOption(
         `${option} must name one of the consumer's routes, not ${showValue(name)}. The routes are: ${Object.keys(routes).join(", ") || "none"}.`,
       );
-    if (name !== undefined && protect?.kind === "versions" && routes[name]!.protect === undefined)
+    if (protect?.kind === "versions" && routes[name]!.protect === undefined)
       throw invalidOption(
         `The route ${name} inherits protect: versions(…), which would drop a message whose version is known. Add this to the route: protect: ids().`,
       );
+    if (option === "resultRoute") checkResultRoute(definition, name);
   }
+}
+
+/** A handler returns money on what this route gets, so nothing but the fate of an effect may reach it. */
+function checkResultRoute({ routes, destinations = {} }: ConsumerDefinition, name: string): void {
+  const { validate, webhook, handler } = routes[name]!;
+  const refuse = (why: string): InboxError => invalidOption(`The route ${name} is a resultRoute, so ${why}`);
+  if (!isEffectResult(validate))
+    throw refuse("it must check its messages. Add this to the route: validate: effectResult(schema).");
+  if (webhook !== undefined) throw refuse("it cannot have a webhook. Give that a route of its own.");
+  if (ignoresType(handler, "effect-result"))
+    throw refuse("its handler must take the type effect-result. Use a plain function.");
+  for (const option of ["route", "failureRoute"] as const)
+    if (Object.values(destinations).some((one) => (one as Partial<RouteDestination>)[option] === name))
+      throw refuse(`it cannot be the ${option} of a destination too. Give that a route of its own.`);
 }
 
 /** Returns what a relay must know of a route. */
@@ -53,6 +69,19 @@ export const failureRoutes = (definition: ConsumerDefinition): ReadonlyMap<strin
       return failureRoute === undefined ? [] : [[name, ownRoute(definition, failureRoute)] as const];
     }),
   );
+
+/** Returns the `resultRoute` of each destination that states one, for the consumer's effects and those of its former name. */
+export function resultRoutes(definition: ConsumerDefinition): readonly ResultRoute[] {
+  const { name: consumer, formerConsumer, outbox, destinations = {} } = definition;
+  const producers =
+    outbox?.producer === undefined ? [consumer, formerConsumer ?? []].flat() : [outbox.producer];
+  return Object.entries(destinations).flatMap(([destination, one]) => {
+    const { resultRoute } = one as Partial<RouteDestination>;
+    if (resultRoute === undefined) return [];
+    const storesAs = resultRoute === false ? undefined : ownRoute(definition, resultRoute).storesAs;
+    return producers.map((producer) => ({ destination, producer, consumer, storesAs }));
+  });
+}
 
 /** No handler lists this type, so it shows what happens to all others. */
 const noType = "\0";

@@ -5,9 +5,10 @@ import type { RunningHandler } from "../inbox/handlers/running-handler.ts";
 import { showValue } from "../util/show-value.ts";
 import { runningHandler } from "../orm/handler-task.ts";
 import type { Placed, PlaceEffects } from "../outbox/outbox-calls.ts";
-import type { StoreFacts } from "../store/connection.ts";
+import { connectionOver, type StoreFacts } from "../store/connection.ts";
 import type { NamedEffect } from "../store/effects/effect-results.ts";
 import { knownEffectWatch } from "../store/effects/known-effects.ts";
+import { declareResultRoutes } from "../store/effects/result-routes.ts";
 import { declareSql } from "../store/history/destination-history.ts";
 import { inSchema } from "../store/in-schema.ts";
 import { hasSchema } from "../store/many-schemas/find-schemas.ts";
@@ -17,6 +18,7 @@ import { createSealer } from "../store/sealer.ts";
 import type { QueryResult, Statement, Tx } from "../store/statement.ts";
 import type { ConsumerDefinition } from "./definition.ts";
 import { destinationWindow } from "./history-window.ts";
+import { resultRoutes } from "./own-routes.ts";
 
 type InSchema = Requester & { readonly store: StoreFacts };
 
@@ -24,6 +26,7 @@ type InSchema = Requester & { readonly store: StoreFacts };
 export function placeEffects(definition: ConsumerDefinition): PlaceEffects {
   const { name, formerConsumer, schema = homeName, schemas, destinations = {} } = definition;
   const sealer = createSealer(definition.payloadKeys);
+  const results = resultRoutes(definition);
   const found = new Map<string, InSchema>();
 
   async function schemaOf(
@@ -64,6 +67,14 @@ export function placeEffects(definition: ConsumerDefinition): PlaceEffects {
     const placed: Placed<Effect>[] = [];
     for (const [own, given] of groups) {
       if (caller === "outbox.cancel") await beginHistory(tx, own.store, given[0]!.destination);
+      // A command may cancel an effect before any process of the consumer has connected.
+      const routes = results.filter((route) => given.some((one) => one.destination === route.destination));
+      if (routes.length > 0)
+        await declareResultRoutes(
+          connectionOver(own.store, (text, values) => tx.query(text, values)),
+          routes,
+          { overrides: false },
+        );
       const requested = given.map((effect) => ({ effect, item: undefined }));
       const known = await asRequestedBefore(own, { query }, requested);
       // Outside a handler, the caller may be retrying, and learns from `fresh` that nothing was added. A correction may repeat its original.

@@ -5,7 +5,7 @@ const reasons = {
   waiting: "An earlier resend has queued them.",
   erased: "They were erased.",
   expired: "Their lifetime has ended.",
-  reused: "Later effects have their ids.",
+  reused: "Later effects have their ids, or a resultRoute has been told that they have expired.",
 } satisfies Record<keyof ResendPreview["leftOut"], string>;
 
 const unsentReasons = {

@@ -47,7 +47,7 @@ export class ScheduledCall {
   readonly closingMs: number;
   /** The attempts of its relays. */
   readonly attempts = { sent: 0, failed: 0 };
-  /** How often a relay may have stored messages for a `failureRoute`. */
+  /** How often a relay may have stored messages for a `failureRoute` or a `resultRoute`. */
   reports = 0;
   readonly #given: ScheduledCallParts;
   readonly #endsAt: number;

@@ -1,4 +1,5 @@
 // Reads the responses of HTTP clients, which a destination may pass to `sent`.
+import { unlessThrown } from "../errors.ts";
 import { readBeginning } from "../util/read-beginning.ts";
 
 /** The status of a response of `fetch`, of `node:http`, or of a client such as axios, got or undici. `undefined` for any other value. */
@@ -32,4 +33,17 @@ export async function readBody(response: object, bodyUntil: number): Promise<unk
   const signal = AbortSignal.timeout(Math.max(0, Math.floor(bodyUntil - performance.now())));
   const read = () => readBeginning(body.pipeThrough<Uint8Array>(new TransformStream(), { signal }), false);
   return texts.getOrInsertComputed(body, read);
+}
+
+/** A result can be any value. What cannot be written as JSON is not kept, and neither is the request of a response. */
+export function resultText(result: unknown): string | undefined {
+  if (result === undefined || typeof result === "string") return result;
+  return unlessThrown(() =>
+    JSON.stringify(result, function (this: Record<string, unknown>, key, part: unknown) {
+      // `part` is the result of `toJSON`, which may no longer look like a response.
+      const given = this[key];
+      if (hasRequest(given)) return bodyOf(given);
+      return typeof part === "bigint" ? `${part}` : part;
+    }),
+  );
 }

@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { property } from "../message/property.ts";
 import type { Events } from "../observe/events.ts";
@@ -37,15 +36,15 @@ export const endedEffect: StandardSchemaV1<EndedEffect> = {
   },
 };
 
-/** Returns the message that reports an effect's end. It is stored only together with that end, so its id may be random. */
-export function endMessage(route: OwnRoute, end: Events["effect-ended"]): StoredMessage {
+/** Returns the message that reports an effect's end. It is stored only together with that end. */
+export function endMessage(route: OwnRoute, end: Events["effect-ended"], messageId: string): StoredMessage {
   const { destination, tenant, producer, id, key, outcome, mayHaveArrived, isResend } = end;
   const json = { destination, id, key: key ?? null, outcome, mayHaveArrived, isResend };
   const content = forOwnRoute(route, {
     destination,
     tenant,
     producer,
-    id: randomUUID(),
+    id: messageId,
     key,
     type: "effect-ended",
     time: undefined,

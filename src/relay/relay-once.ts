@@ -6,6 +6,7 @@ import type { ScheduledCall } from "../queue/scheduled-call.ts";
 import type { TimeBudget } from "../queue/time-budget.ts";
 import { ownQueue } from "../store/effects/producers.ts";
 import { advanceLines } from "../store/effects/tenant-lines.ts";
+import { resultRoutesOf } from "../store/history/destination-history.ts";
 import { refuseIfAway } from "../store/many-schemas/refuse-if-away.ts";
 import { finishDecisions } from "../store/quarantine/finish-decisions.ts";
 import { readBacklogs } from "../store/queue/backlog.ts";
@@ -140,7 +141,7 @@ export class RelayOnce {
       relay = relayParts({ ...limits, gatherMs: 0 }, { ...options, logger, destinations }, { store, asked });
       sending.relays.push(relay);
       await sendDue(sending, relay);
-      call.reports += options.failureRoutes?.size ?? 0;
+      call.reports += (options.failureRoutes?.size ?? 0) + resultRoutesOf(store).length;
       turns = await nextTurns(store, producer, destinations);
       backlogs = await readBacklogs(store, queues);
     }

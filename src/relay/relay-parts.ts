@@ -3,8 +3,11 @@ import { producerList, runRelayAdvice } from "../doctor/stuck-checks.ts";
 import { familyOf } from "../message/descent.ts";
 import { createLog } from "../observe/log.ts";
 import { CrashGuard } from "../queue/crash-guard.ts";
+import { transaction } from "../store/connection.ts";
 import { listUnserved, openOwnSlots, ownQueue } from "../store/effects/producers.ts";
+import { declareResultRoutes } from "../store/effects/result-routes.ts";
 import { recordFormerName } from "../store/former-names.ts";
+import { resultRoutesOf } from "../store/history/destination-history.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { destinationQueue, relayQueue } from "../store/queue/queue-name.ts";
 import { onlyPauses, reportDestinations, type ReportAnswer } from "../store/workers/report.ts";
@@ -82,6 +85,9 @@ export function relayParts(
   async function open(): Promise<void> {
     // The former producer then shares the slots.
     if (options.renamed !== undefined) await recordFormerName(store, ...options.renamed);
+    const resultRoutes = resultRoutesOf(store);
+    if (resultRoutes.length > 0)
+      await transaction(store, (tx) => declareResultRoutes(tx, resultRoutes, { overrides: true }));
     await openOwnSlots(store, queues);
     const unserved = (await listUnserved(store, queues)).filter((one) => names.includes(one.destination));
     if (unserved.length > 0)

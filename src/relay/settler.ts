@@ -1,12 +1,19 @@
+import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { causes, codeOf } from "../errors.ts";
 import { publish } from "../observe/events.ts";
 import type { SlotLeases } from "../queue/slot-leases.ts";
+import type { Connection } from "../store/connection.ts";
+import { failureIds } from "../store/effects/failure-ids.ts";
+import { addResults, type SentResult } from "../store/effects/result-messages.ts";
+import { resultRoutesOf } from "../store/history/destination-history.ts";
 import { settle, type SettleRequest, type Verdict } from "../store/effects/settle.ts";
-import type { Lease, StoredMessage } from "../store/queue/stored-message.ts";
+import { acceptIn } from "../store/queue/accept.ts";
+import type { Lease } from "../store/queue/stored-message.ts";
 import { publishEnds, writtenOf, type Conclusion } from "./effect-end.ts";
 import { endMessage } from "./ended-effect.ts";
 import type { RelayContext } from "./relay-context.ts";
+import type { OwnRoute } from "./route-destination.ts";
 
 export interface SettlerParts {
   readonly context: RelayContext;
@@ -25,6 +32,7 @@ const unreadableDelayMs = 60_000;
  * dies before a verdict is committed, the effect is sent again under the same id.
  */
 export class Settler {
+  readonly hasResultRoute: boolean;
   readonly #parts: SettlerParts;
   #verdicts: Conclusion[] = [];
   #scheduled = false;
@@ -34,6 +42,9 @@ export class Settler {
 
   constructor(parts: SettlerParts) {
     this.#parts = parts;
+    this.hasResultRoute = resultRoutesOf(parts.context.store).some(
+      ({ destination, storesAs }) => destination === parts.destination && storesAs !== undefined,
+    );
   }
 
   add(verdict: Conclusion): void {
@@ -96,8 +107,13 @@ export class Settler {
   /** Writes verdicts. If the server cannot read their details, it writes them without. */
   async #settle(verdicts: readonly Conclusion[], done: readonly Lease[]): Promise<void> {
     const { context, destination, slots } = this.#parts;
-    const reports = this.#reportsOf(verdicts);
-    const request = { destination, verdicts, terms: this.#parts.terms?.(), done, reports };
+    const request = {
+      destination,
+      verdicts,
+      terms: this.#parts.terms?.(),
+      done,
+      report: this.#reportsOf(verdicts),
+    };
     const gone = await settle(context.store, request).catch((error: unknown) => {
       if (!isUnreadable(error)) throw error;
       context.log.failed("unreadable answer", "Details of answers were not stored", error, "error");
@@ -110,16 +126,42 @@ export class Settler {
     await publishEnds(verdicts, gone, context.store);
   }
 
-  /** The messages for the destination's `failureRoute`, if any effect ends unsent. */
-  #reportsOf(verdicts: readonly Conclusion[]): SettleRequest["reports"] {
-    const route = this.#parts.context.failureRoutes?.get(this.#parts.destination);
-    if (route === undefined || !verdicts.some(endsUnsent)) return undefined;
-    const messages = (gone: readonly string[]): readonly StoredMessage[] =>
-      writtenOf(verdicts, gone)
-        .filter(endsUnsent)
-        .map(({ end }) => endMessage(route, end!));
-    return { consumer: route.consumer, messages };
+  /** What the destination's routes get with these verdicts: the results of sent effects, and messages about those that end unsent. */
+  #reportsOf(verdicts: readonly Conclusion[]): SettleRequest["report"] {
+    const { context, destination } = this.#parts;
+    const failureRoute = context.failureRoutes?.get(destination);
+    const hasFailures = failureRoute !== undefined && verdicts.some(endsUnsent);
+    if (!hasFailures && !(this.hasResultRoute && verdicts.some(({ sent }) => sent !== undefined)))
+      return undefined;
+    return async (tx, gone) => {
+      const written = writtenOf(verdicts, gone);
+      const results: SentResult[] = [];
+      for (const { position, sent } of written) {
+        const result = await sent?.result;
+        if (result !== undefined) results.push({ ...sent!, position, result });
+      }
+      await addResults(tx, destination, results);
+      if (hasFailures) await reportFailures(tx, failureRoute, written.filter(endsUnsent));
+    };
   }
+}
+
+const reportLockMs = 1_000;
+
+async function reportFailures(tx: Connection, route: OwnRoute, ended: readonly Conclusion[]): Promise<void> {
+  if (ended.length === 0) return;
+  const ids = await failureIds(
+    tx,
+    ended.map(({ digest }) => digest!),
+  );
+  // A conflict has the digest of another request, and both may end at once.
+  const idOf = (digest: string): string => {
+    const id = ids.get(digest) ?? randomUUID();
+    ids.delete(digest);
+    return id;
+  };
+  const messages = ended.map(({ end, digest }) => endMessage(route, end!, idOf(digest!)));
+  await acceptIn(tx, { consumer: route.consumer, handlerVersion: "1" }, reportLockMs, messages);
 }
 
 const endsUnsent = ({ end }: Conclusion): boolean => end !== undefined && end.outcome !== "sent";

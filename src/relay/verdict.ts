@@ -1,4 +1,4 @@
-import { codeOf, unlessThrown } from "../errors.ts";
+import { codeOf } from "../errors.ts";
 import { delayAfter } from "../util/back-off.ts";
 import { errorToStore } from "../message/error-text.ts";
 import type { Verdict } from "../store/effects/settle.ts";
@@ -15,7 +15,7 @@ import {
   refused,
   type Answer,
 } from "./answer.ts";
-import { bodyOf, hasRequest } from "./client-response.ts";
+import { resultText } from "./client-response.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 
 /** How a call went. */
@@ -141,17 +141,4 @@ export function undecipherable(taken: TakenMessage, error: Error, settings: Dest
   const { retryable } = error as { retryable?: unknown };
   const answer = retryable === false ? refused(error) : again(error, { fault: "destination" });
   return verdictOf(taken, { answer, tookMs: 0, counts: false }, settings);
-}
-
-/** A result can be any value. What cannot be written as JSON is not kept, and neither is the request of a response. */
-function resultText(result: unknown): string | undefined {
-  if (result === undefined || typeof result === "string") return result;
-  return unlessThrown(() =>
-    JSON.stringify(result, function (this: Record<string, unknown>, key, part: unknown) {
-      // `part` is the result of `toJSON`, which may no longer look like a response.
-      const given = this[key];
-      if (hasRequest(given)) return bodyOf(given);
-      return typeof part === "bigint" ? `${part}` : part;
-    }),
-  );
 }

@@ -1,7 +1,11 @@
-const keptBytes = 16_384;
+const usualBytes = 16_384;
 
-/** Returns the first 16 KiB of a response's body as text. If the body breaks off, it returns what has come, or rejects if `needsBody`. */
-export async function readBeginning(body: AsyncIterable<Uint8Array>, needsBody: boolean): Promise<string> {
+/** Returns the beginning of a response's body as text. If the body breaks off, it returns what has come, or rejects if `needsBody`. */
+export async function readBeginning(
+  body: AsyncIterable<Uint8Array>,
+  needsBody: boolean,
+  keptBytes: number = usualBytes,
+): Promise<string> {
   const parts: Uint8Array[] = [];
   let size = 0;
   try {

@@ -14,6 +14,8 @@ export interface OutgoingRequest {
   readonly signal: AbortSignal;
   /** When to stop waiting for the body of a response, by `performance.now()`. With `Infinity`, a body that breaks off is an error. */
   readonly bodyUntil: number;
+  /** How much of the body of a response to read. Default 16 KiB. */
+  readonly bodyBytes?: number | undefined;
   /** Whether to refuse private addresses. */
   readonly publicOnly: boolean;
   readonly redactHeaders?: readonly string[] | undefined;
@@ -24,9 +26,12 @@ export interface HttpAnswer {
   readonly status: number;
   /** The response's headers, by their names in lower case. */
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
-  /** The first 16 KiB of the body, as text. */
+  /** The first 16 KiB of the body, as text. With a `resultRoute`, the first 256 KiB. */
   readonly body: string;
 }
+
+/** The answers whose body was not read to its end. */
+export const cutAnswers: WeakSet<HttpAnswer> = new WeakSet();
 
 /** The request failed. `reached`: there was a connection, so the server may have handled the request. */
 export class RequestError extends Error {
@@ -71,7 +76,7 @@ export function httpClient({ connections, hasManyHosts, tls }: HttpClientOptions
   };
 
   return {
-    send({ url, method, headers, body, signal, bodyUntil, publicOnly }) {
+    send({ url, method, headers, body, signal, bodyUntil, bodyBytes, publicOnly }) {
       const protocol = url.protocol;
       if (protocol !== "http:" && protocol !== "https:") {
         return Promise.reject(new PrivateAddressError(`${protocol} is neither http nor https.`));
@@ -102,7 +107,11 @@ export function httpClient({ connections, hasManyHosts, tls }: HttpClientOptions
         request.on("response", (response) => {
           begun = response;
           const { statusCode: status = 0, headers: received } = response;
-          const answer = (text: string): void => resolve({ status, headers: received, body: text });
+          const answer = (text: string): void => {
+            const given = { status, headers: received, body: text };
+            if (!response.readableEnded) cutAnswers.add(given);
+            resolve(given);
+          };
           const giveUp = (): void => {
             answer("");
             response.destroy();
@@ -110,7 +119,7 @@ export function httpClient({ connections, hasManyHosts, tls }: HttpClientOptions
           const timer = needsBody
             ? undefined
             : setTimeout(giveUp, Math.max(0, bodyUntil - performance.now()));
-          void readBeginning(response, needsBody)
+          void readBeginning(response, needsBody, bodyBytes)
             .then(answer, fail)
             .finally(() => clearTimeout(timer));
         });

@@ -79,7 +79,7 @@ export const compareIdentities =
 /** Whether a destination sends to a route. Those messages have another producer than the route's format names. */
 const takesEffects = ({ destinations = {} }: ConsumerDefinition, name: string): boolean =>
   Object.values(destinations).some((one) =>
-    [property(one, "route"), property(one, "failureRoute")].includes(name),
+    ["route", "failureRoute", "resultRoute"].some((option) => property(one, option) === name),
   );
 
 const routesOf = (consumer: ConsumerDefinition, rows: readonly RecordedIdentity[]): readonly Compared[] =>

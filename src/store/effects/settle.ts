@@ -1,11 +1,10 @@
 import { nullableNumberArray, nullableTextArray, numberArray } from "../array.ts";
-import { queryCommitted, transaction, type StoreCore } from "../connection.ts";
+import { queryCommitted, transaction, type Connection, type StoreCore } from "../connection.ts";
 import { exceptionList, stated } from "../stated-answer.ts";
 import { errorShape } from "../error-shape.ts";
 import type { Sealer } from "../sealer.ts";
-import { acceptIn } from "../queue/accept.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
-import type { Lease, StoredMessage } from "../queue/stored-message.ts";
+import type { Lease } from "../queue/stored-message.ts";
 import { errorLimit, safeText } from "../safe-text.ts";
 
 /**
@@ -43,10 +42,8 @@ export interface SettleRequest {
   readonly terms?: { readonly windowMs: number; readonly keyForms: string } | undefined;
   /** Leases to give back. */
   readonly done: readonly Lease[];
-  /** Messages that commit together with the verdicts. `gone`: the positions for which nothing was written. */
-  readonly reports?:
-    | { readonly consumer: string; readonly messages: (gone: readonly string[]) => readonly StoredMessage[] }
-    | undefined;
+  /** Writes messages that commit together with the verdicts. `gone`: the positions for which nothing was written. */
+  readonly report?: ((tx: Connection, gone: readonly string[]) => Promise<void>) | undefined;
 }
 
 /** Slots and effects by their primary keys. The arguments of the function are fixed, so the terms reach `attempt` as its columns' defaults. */
@@ -64,7 +61,6 @@ const settling = stated(
 );
 
 const resultLimit = 4_096;
-const reportLockMs = 1_000;
 
 /** The result of a failed attempt. By it, `inbox.is_unclear` tells it from one of an earlier release, which proves nothing. */
 const notAccepted = "not accepted";
@@ -75,7 +71,7 @@ const notAccepted = "not accepted";
  */
 export async function settle(
   store: StoreCore,
-  { destination, verdicts, terms, done, reports }: SettleRequest,
+  { destination, verdicts, terms, done, report }: SettleRequest,
 ): Promise<readonly string[]> {
   const texts = await Promise.all(verdicts.map((verdict) => textsOf(store.sealer, verdict)));
   const values = [
@@ -107,13 +103,12 @@ export async function settle(
   ];
   const goneIn = (rows: readonly unknown[]): readonly string[] =>
     exceptionList(settling.exceptions(rows, values));
-  if (reports === undefined) return goneIn(await queryCommitted(store, settling.sql, values));
+  if (report === undefined) return goneIn(await queryCommitted(store, settling.sql, values));
   // No transaction waits for a key.
   const sealer = (await store.sealer.withKey?.()) ?? store.sealer;
   return transaction(store, async (connection) => {
     const gone = goneIn(await connection.rows(settling.sql, values));
-    const [name, messages] = [{ consumer: reports.consumer, handlerVersion: "1" }, reports.messages(gone)];
-    if (messages.length > 0) await acceptIn({ ...connection, sealer }, name, reportLockMs, messages);
+    await report({ ...connection, sealer }, gone);
     return gone;
   });
 }

@@ -1,6 +1,7 @@
 // The history of a destination shares its tables with those of routes. There, its queue stands for the consumer, and its consumer for the source.
 import { hasCode } from "../../errors.ts";
 import { query, type Connection, type StoreCore } from "../connection.ts";
+import { declareResultRoutes, type ResultRoute } from "../effects/result-routes.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 
 /** How an effect in a history has ended. `discarded`: someone has given it up in quarantine. */
@@ -13,7 +14,13 @@ export interface DeclaredHistories {
   readonly producer: string;
   /** For each destination with a history, how long that is kept, in milliseconds. */
   readonly windows: ReadonlyMap<string, number>;
+  /** They are declared together with the histories, because both must be known before an effect ends. */
+  readonly resultRoutes?: readonly ResultRoute[];
 }
+
+/** The result routes of the consumer that has made a store. */
+export const resultRoutesOf = ({ histories }: StoreCore): readonly ResultRoute[] =>
+  histories?.resultRoutes ?? [];
 
 /** The option of `postgres` with the `DeclaredHistories`. The command line may be another copy of this package. */
 export const ownHistories: unique symbol = Symbol.for("transactional-inbox.own-histories") as never;
@@ -31,14 +38,18 @@ update inbox.declared_route set secret_headers = $3::text
 const isReadOnly = (error: unknown): boolean => hasCode(error, "42501") || hasCode(error, "25006");
 
 /**
- * Begins the histories that the schema does not know yet, so that they have the effects which are cancelled before any is sent. Only a
+ * Begins the histories and result routes that the schema does not know yet, so that they get the effects which are cancelled before any is sent. Only a
  * relay changes or ends a history, because a command may have loaded an old module.
  */
 export async function beginHistories(
   connection: Connection,
-  { consumer, producer, windows }: DeclaredHistories,
+  { consumer, producer, windows, resultRoutes = [] }: DeclaredHistories,
   secrets: string,
 ): Promise<void> {
+  await declareResultRoutes(connection, resultRoutes, { overrides: false }).catch((error: unknown) => {
+    // A relay declares them again, and does not start without that.
+    if (!isReadOnly(error)) throw error;
+  });
   for (const [destination, ms] of windows)
     await connection
       .rows(declareSql, [destinationQueue(destination), consumer, String(ms), producer])

@@ -151,7 +151,7 @@ export async function reportRoutes(
 }
 
 /** By primary key. A route that was removed keeps its row, so the last report counts. */
-const encryptsSql = `
+export const encryptsSql = `
 select encrypts from inbox.declared_route where consumer = $1::text and encrypts is not null order by reported_at desc limit 1`;
 
 /** Whether a consumer runs with `payloadKeys`. False if it has never run. */

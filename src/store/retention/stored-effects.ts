@@ -3,6 +3,7 @@ import { printable, showList } from "../../util/show-value.ts";
 import { hexArray } from "../array.ts";
 import type { Connection } from "../connection.ts";
 import { hexOf } from "../digest-sql.ts";
+import { failureId } from "../effects/failure-ids.ts";
 
 /** An effect to which the handler gave an id. */
 export interface ErasedEffect {
@@ -38,14 +39,28 @@ union all select e.consumer, ${name}, false, false from inbox.ledger e where e.d
 ${reachesHistory ? `union all select e.consumer, ${name}, e.headers is not null, false from inbox.inbox_history e where e.digest = d.digest` : ""}
 offset 0) e`;
 
-/** A message with an `outboxProducer` counts as a row of its effect. Any consumer may have it. */
+/**
+ * A message with an `outboxProducer` counts as a row of its effect. Any consumer may have it. Most have the effect's id. `reports` are
+ * those whose ids follow from an attempt: the messages for a `failureRoute`, and a result whose id was taken.
+ */
 const storedSql = (reachesHistory: boolean): string => `
-with own as (select e.* from unnest($1::text::uuid[]) d (digest) cross join ${traces(reachesHistory)})
+with own as (select e.* from unnest($1::text::uuid[]) d (digest) cross join ${traces(reachesHistory)}),
+reports as (
+  select d.queue, d.effect, d.tenant, d.producer, d.message_id, e.holds, e.digest as message
+    from (select distinct o.queue, o.digest as effect, o.tenant, o.producer, o.message_id,
+                 inbox.digest_of(k.consumer, o.tenant, o.queue || '@' || o.producer, i.id) as digest
+            from (select distinct o.queue, o.digest, o.tenant, o.producer, o.message_id from own o where starts_with(o.queue, '>')) o
+           cross join lateral (select a.* from inbox.attempt a where a.digest = o.digest offset 0) a
+           cross join lateral unnest(array[o.message_id || '#' || a.position, ${failureId("a")}]) as i (id)
+           cross join inbox.retention k where k.consumer not in ('', '>')) d
+   cross join ${traces(reachesHistory)})
 select ${hexOf("e.digest")} as digest, e.tenant, e.producer, bool_or(e.holds) as "hasContent", bool_or(e.waits) as "isUnsent",
        substr(e.queue, 2) as destination, e.message_id as id, exists (select from inbox.effect f where f.digest = e.digest offset 0) as "hasTime",
        e.message_id ~ '^[0-9a-f]{32}-[0-9]+$' as "isDerived", e.producer in (select k.consumer from inbox.retention k) as "isOfConsumer",
        json_agg(distinct ${hexOf("e.message")}) filter (where e.message is not null) as "passedOn"
   from (select e.*, null::uuid as message from own e where starts_with(e.queue, '>')
+        union all
+        select r.queue, r.effect, r.tenant, r.producer, r.message_id, r.holds, false, r.message from reports r
         union all
         select n.queue, inbox.digest_of(n.queue, m.tenant, n.producer, m.message_id), m.tenant, n.producer, m.message_id, m.holds, false, m.digest
           from (select * from own union all
@@ -53,7 +68,8 @@ select ${hexOf("e.digest")} as digest, e.tenant, e.producer, bool_or(e.holds) as
                                    from own o, inbox.retention k where starts_with(o.queue, '>') and k.consumer not in ('', '>')) d
                  cross join ${traces(reachesHistory)}) m
          cross join lateral (select p.queue, substr(m.producer, length(p.queue) + 2) as producer from inbox.producer_slots p
-                              where starts_with(m.producer, p.queue || '@') order by p.queue desc limit 1) n) e
+                              where starts_with(m.producer, p.queue || '@') order by p.queue desc limit 1) n
+         where m.digest not in (select r.message from reports r)) e
  group by e.queue, ${name} order by e.queue, e.message_id`;
 
 /** What the tables have of effects. `digests`: their own, or those of the messages that they have become. It locks nothing. */
