@@ -8,12 +8,14 @@ import { defaultTimeoutMs } from "../../relay/destination-settings.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { asOverLimit, sendFitting, traceLength } from "../../relay/fit-trace.ts";
+import { resultBytes, withBody } from "../../relay/kept-result.ts";
 import { withShortPause } from "../../relay/recipients.ts";
 import { lookUp, queryFor, recipientByUrl, type LookupContext } from "./look-up.ts";
 import { PrivateAddressError } from "./private-address.ts";
 import { readFailedBody, readStatus } from "./read-status.ts";
 import { keyReader, requestHeaders, signatureHeaders } from "./request-headers.ts";
 import {
+  cutAnswers,
   httpClient,
   RequestError,
   type HttpAnswer,
@@ -121,7 +123,7 @@ interface Target {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
-type Call = Pick<OutgoingRequest, "signal" | "bodyUntil" | "redactHeaders">;
+type Call = Pick<OutgoingRequest, "signal" | "bodyUntil" | "bodyBytes" | "redactHeaders">;
 
 /** What a preset does in its own way. It follows no redirect. */
 export interface Preset {
@@ -256,6 +258,8 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
       const verdict = isAnswer(judged)
         ? withoutEcho(judged, echo)
         : (judged ?? read(withoutEcho(answer, echo), now()));
+      if (call.bodyBytes !== undefined && judged === undefined && isSent(verdict))
+        return withBody(verdict, { isWhole: !cutAnswers.has(answer) });
       // A preset retries what would otherwise be refused.
       if (isRefused(judged ?? readStatus(answer, now())) && mayBeAboutHeaders(answer, effect))
         return asOverLimit(verdict);
@@ -278,15 +282,17 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
     concurrency: connections,
     timeoutMs,
     recipientOf: options.recipientOf ?? (typeof url === "function" ? recipientByUrl(url) : undefined),
-    async deliver(effect, context: { signal: AbortSignal; [ownHidden]?: Hidden }) {
-      const { signal, [ownHidden]: hidden } = context;
+    async deliver(effect, context: { signal: AbortSignal; [ownHidden]?: Hidden; [resultBytes]?: number }) {
+      const { signal, [ownHidden]: hidden, [resultBytes]: bodyBytes } = context;
       // A judge needs the whole body.
       const bodyUntil = judge ? Infinity : bodyDeadline(callMs);
       const target =
         fixedTarget ?? (await lookUp((given) => targetOf(effect, given), queryFor(effect, context), lookup));
       return isAnswer(target)
         ? target
-        : sendFitting(effect, (fitted) => attempt(fitted, target, { signal, bodyUntil, ...hidden }));
+        : sendFitting(effect, (fitted) =>
+            attempt(fitted, target, { signal, bodyUntil, bodyBytes, ...hidden }),
+          );
     },
     close: async () => client.close(),
   };

@@ -6,6 +6,7 @@ import { peopleOperations } from "./people-operations.ts";
 import { rekeyOperations } from "./rekey-operations.ts";
 import { replayedHistoryOperations } from "./replayed-history-operations.ts";
 import { resendOperations } from "./resend-operations.ts";
+import { resultOperations } from "./result-operations.ts";
 import { routeOperations } from "./route-operations.ts";
 import { topUpOperations } from "./top-up-operations.ts";
 
@@ -21,5 +22,6 @@ export const operations: Operations = {
   ...effectOperations,
   ...rekeyOperations,
   ...resendOperations,
+  ...resultOperations,
   ...topUpOperations,
 };

@@ -60,6 +60,7 @@ export const usersText: Readonly<Record<string, Readonly<Record<string, Protecti
   message_closed: identity,
   parked_key: { tenant: id, message_key: mention },
   producer_slots: { producer: id },
+  result_route: { producer: id },
   quarantine: {
     ...identity,
     message_key: label,
@@ -125,6 +126,7 @@ export const ownText: Readonly<Record<string, string>> = {
   replay_memory: "consumer",
   replayed: "fingerprint fingerprint_mode",
   response: "consumer payload_key_id",
+  result_route: "queue consumer source",
   retention: "consumer",
   route: "consumer source",
   route_identity: "consumer name identity former",
