@@ -1,5 +1,6 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import type { HandlerEffect } from "../inbox/handlers/handler-outbox.ts";
+import type { Query } from "../message/query.ts";
 import type { EffectInput, EffectTarget } from "../outbox/effect.ts";
 import type { DeliveryContext, DeliveryOptions, Destination } from "../relay/destination.ts";
 import type { Effect } from "../relay/effect.ts";
@@ -106,9 +107,9 @@ export interface MadeDestination<Schema = unknown, Routes = string> extends With
   readonly history?: string | undefined;
   /**
    * Makes the destination when the relay starts: `() => httpDestination({ url })`. Give options such as `rateLimit`
-   * there. To get many effects in one call, return `{ deliverBatch }`.
+   * there. To get many effects in one call, return `{ deliverBatch }`. `query` reaches the consumer's database, beside the pool.
    */
-  readonly via: (setup: Setup) => Destination | Promise<Destination>;
+  readonly via: (setup: Setup & { readonly query: Query }) => Destination | Promise<Destination>;
 }
 
 /** Where the effects of one name go. */

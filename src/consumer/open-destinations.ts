@@ -2,6 +2,7 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { InboxError, invalidOption } from "../errors.ts";
 import type { EffectCheck } from "../inbox/handlers/handler-outbox.ts";
 import { injectionOf, needsProvider } from "../inbox/handlers/injection.ts";
+import type { Query } from "../message/query.ts";
 import { describeIssues } from "../message/schema.ts";
 import { clockOf } from "../outbox/clock.ts";
 import { refuseNearNames } from "../util/options/unknown-names.ts";
@@ -21,13 +22,17 @@ import type { Setup } from "./setup.ts";
 type Destinations = RelayOptions["destinations"];
 
 /** Makes the destinations for a relay. Throws `invalid-option`. */
-export async function openDestinations(definition: ConsumerDefinition, setup: Setup): Promise<Destinations> {
+export async function openDestinations(
+  definition: ConsumerDefinition,
+  setup: Setup,
+  queryOf: (destination: string) => Query,
+): Promise<Destinations> {
   const made: Record<string, Destinations[string]> = {};
   for (const [name, one] of Object.entries(definition.destinations ?? {})) {
     try {
       made[name] = isRouteDestination(one)
         ? routeDestination(ownRoute(definition, one.route))
-        : await destinationOf(one, setup);
+        : await destinationOf(one, { ...setup, query: queryOf(name) });
     } catch (error) {
       throw named(`destinations.${name}`, error);
     }
@@ -37,7 +42,10 @@ export async function openDestinations(definition: ConsumerDefinition, setup: Se
 
 const madeMembers = { ...destinationRules, deliver: 1, deliverBatch: 1, recipientOf: 1 };
 
-async function destinationOf(given: DestinationDefinition, setup: Setup): Promise<Destinations[string]> {
+async function destinationOf(
+  given: DestinationDefinition,
+  setup: Setup & { readonly query: Query },
+): Promise<Destinations[string]> {
   const needed = [given, ...(Object.values(given) as unknown[])].map(injectionOf).find(Boolean);
   if (needed !== undefined) throw invalidOption(needsProvider(needed.name, "destination"));
   if (typeof given === "function") return given;

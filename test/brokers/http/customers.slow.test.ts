@@ -195,6 +195,7 @@ test("the recipe of docs/advanced/destinations.md turns off an endpoint that is 
   );
   const recipe = examplesOf("docs/advanced/destinations.md").find((text) => text.includes("turnOff"))!;
   const rest = `
+    import pg from "pg";
     import { defineConsumer } from "transactional-inbox";
     const shop = defineConsumer({ name: "shop", pool: (url) => new pg.Pool({ connectionString: url }), destinations: { webhooks } });
     await shop.start({ port: false, signals: false });
