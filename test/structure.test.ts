@@ -403,7 +403,7 @@ function stateOf(tree: ts.SourceFile): string[] {
     .filter(({ name, type, initializer, parent }) => {
       const value = initializer?.getText() ?? "";
       if ((parent.flags & ts.NodeFlags.Const) === 0) return true;
-      if (value.startsWith("new Weak") || /^readonly/i.test(type?.getText() ?? "")) return false;
+      if (/^(?:new Weak|privateSlot)/.test(value) || /^readonly/i.test(type?.getText() ?? "")) return false;
       return changed.has(name.getText()) || /^(new (Map|Set)(<.*>)?\(\)|\[\])$/s.test(value);
     })
     .map(({ name }) => name.getText());
@@ -426,7 +426,6 @@ const sharedState: Readonly<Record<string, string>> = {
   "observe/log: unflushed": "written when the process exits",
   "observe/messaging-system: systems": "the broker of each queue, for spans",
   "orm/handler-scope: tasks": "a service function finds its handler without an argument",
-  "orm/unsent/unused-queries: queriesOf": "two copies of the package note the queries of one handler",
   "store/built-work: watching": "sql must find the handler that calls it",
   "store/effects/effect-gate: gates": "any outbox must find the replay that owns its transaction",
   "store/effects/requests: listeners": "a handler's commit must find the relays of its process",
