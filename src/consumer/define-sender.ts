@@ -61,7 +61,7 @@ export function defineSender<Needs extends string = never>(
 ): Sender<Needs> {
   const sender = definition as unknown as SenderDefinition;
   checkOptions("defineSender: ", sender, definitionRules);
-  return (options) => webhookOf(sender, options as SenderOptions);
+  return (options) => webhookOf(sender, options);
 }
 
 function webhookOf(sender: SenderDefinition, options: SenderOptions & ModeOption): Webhook {
