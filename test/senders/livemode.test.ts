@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
+import type { Pool } from "pg";
 import { byType, defineConsumer, formats, ndjson, sql } from "../../src/index.ts";
 import type { Consumer, Message, RouteDefinition } from "../../src/index.ts";
 import { replay, replayFile } from "../../src/replay.ts";
@@ -57,7 +58,7 @@ const fromCode = (json: Event) => ({ producer: "stripe", id: json.id, json });
 
 interface Way {
   readonly route: (livemode?: boolean) => Partial<RouteDefinition>;
-  readonly bring: (consumer: Consumer, t: TestContext) => Promise<unknown>;
+  readonly bring: (consumer: Consumer, t: TestContext, pool: Pool) => Promise<unknown>;
 }
 
 const preset: Way["route"] = (livemode) => ({ webhook: stripe({ ...given, livemode }) });
@@ -99,6 +100,21 @@ const ways: Record<string, Way> = {
       await runDue(consumer);
     },
   },
+  processInTransaction: {
+    route: format,
+    async bring(consumer, _, pool) {
+      const client = await pool.connect();
+      try {
+        for (const one of all) {
+          await client.query("begin");
+          await consumer.route("hook").processInTransaction(client, fromCode(one), book);
+          await client.query("commit");
+        }
+      } finally {
+        client.release(true);
+      }
+    },
+  },
   "a replay": {
     route: preset,
     bring(consumer, t) {
@@ -114,9 +130,9 @@ for (const [name, { route, bring }] of Object.entries(ways))
   test(`by ${name}, a route handles only the events of its mode`, async (t) => {
     const found = [];
     for (const livemode of [undefined, true, false]) {
-      const { open, state } = await stripeShop(t);
+      const { open, state, pool } = await stripeShop(t);
       const consumer = open(route(livemode));
-      await bring(consumer, t);
+      await bring(consumer, t, pool);
       await consumer.close();
       found.push(await state());
     }
@@ -156,6 +172,13 @@ test("a test event of a type that one route ignores stays free for the route tha
   );
   for (const route of ["invoices", "charges"]) await post(consumer, connected, route);
   assert.deepEqual(await state(), { booked: ["connected"], held: [] });
+});
+
+test("a route that stores nothing refuses an event of the wrong mode with 422", async (t) => {
+  const { open, state } = await stripeShop(t);
+  const { fetch } = open({ webhook: stripe({ ...given, livemode: false, keepFailed: false }) }).route("hook");
+  assert.equal((await fetch(signed(cases.stripe, { json: live }))).status, 422);
+  assert.deepEqual(await state(), { booked: [], held: [] });
 });
 
 test("Shopify's test orders, their refunds and its samples follow livemode too", async (t) => {

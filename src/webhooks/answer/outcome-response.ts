@@ -17,7 +17,14 @@ const passing = [
 ];
 
 // A message with one of these would be in quarantine, unless its route stores nothing.
-const lasting = ["handler-rejected", "invalid-payload", "malformed", "payload-conflict", "late"];
+const lasting = [
+  "handler-rejected",
+  "invalid-payload",
+  "malformed",
+  "payload-conflict",
+  "late",
+  "wrong-mode",
+];
 
 const done: readonly Outcome[] = ["applied", "duplicate", "superseded"];
 
