@@ -155,6 +155,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       keepsNothing: false,
       readsPageToken: false,
       producerAlias: false,
+      keyFrom: false,
       producerFunction: false,
       allowsDrops: false,
       statesWindow: false,

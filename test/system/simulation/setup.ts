@@ -32,6 +32,8 @@ export interface Setup {
   readonly producerFunction?: boolean;
   /** Whether the format gives the producer another name, for which it has an alias. */
   readonly producerAlias?: boolean;
+  /** Whether the format computes the key. */
+  readonly keyFrom?: boolean;
   /** Whether the quorum queue or the NATS consumer has a delivery limit, which no history reaches, and its source has `allowDrops`. */
   readonly allowsDrops?: boolean;
   readonly ways: readonly Way[];
@@ -167,6 +169,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     keepsNothing,
     readsPageToken: isNewest && isOwnSender && webhook === "vendor" && chance("readsPageToken", 0.6),
     producerAlias: isNewest && chance("producerAlias", 0.3),
+    keyFrom: isNewest && chance("keyFrom", 0.3),
     producerFunction: isNewest && chance("producerFunction", 0.3),
     allowsDrops:
       isNewest &&

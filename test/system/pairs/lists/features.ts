@@ -6,7 +6,7 @@ import { letterIn, tenant } from "../world/journal.ts";
 import { payloadKey } from "../world/decrypt.ts";
 import { maxDelayMs, type Feature } from "./entry.ts";
 import { handlers, type Handler } from "./handlers.ts";
-import { apart, formatWith, ways, type Way } from "./ways.ts";
+import { apart, connectWebhook, formatWith, ways, type Way } from "./ways.ts";
 
 export interface Driver extends Feature {
   pool(url: string, max: number): { end(): unknown };
@@ -151,6 +151,21 @@ export const features = {
       ),
       since: "0.14.0",
       ownCases: ["small-pool,burst,stop", "postgres-js,many-schemas,effects,renewal"],
+    },
+    connect: {
+      get route() {
+        return { webhook: connectWebhook() };
+      },
+      needs: ["stripe"],
+      excludes: apart(
+        "it needs another way in",
+        "type-from-topic",
+        "keyless-parallel",
+        "producer-function",
+        "producer-alias",
+      ),
+      since: "0.14.0",
+      ownCases: ["many-schemas,history,repair"],
     },
     redact: {
       consumer: { redact: ["/letter"], redactHeaders: ["tenant"] },

@@ -131,6 +131,16 @@ export const processing =
 export const apart = (reason: string, ...names: readonly string[]): Record<string, string> =>
   Object.fromEntries(names.map((name) => [name, reason]));
 
+/** Half of the keys are computed, and the others are the preset's own. */
+export const connectWebhook = (): RouteDefinition["webhook"] =>
+  stripe<Pick<Delivery, "letter">>({
+    secret,
+    principal,
+    path,
+    livemode: true,
+    keyFrom: ({ letter }) => (/[02468]$/.test(letter.id) ? letter.key : undefined),
+  });
+
 export const ways = {
   stripe: {
     producer: "stripe",
@@ -141,6 +151,8 @@ export const ways = {
       ({ letter, type }) => ({
         id: letter.id,
         object: "event",
+        livemode: true,
+        account: "acct_1",
         created: letter.seconds,
         type,
         data: { object: { id: letter.key } },

@@ -81,6 +81,7 @@ export const formatOf = ({ core }: Product, setup: Setup): ReturnType<typeof for
   core.formats.json({
     idPath: "/id",
     ...partsOf(setup),
+    ...(setup.keyFrom === true && { keyPath: undefined, keyFrom: (event: { key?: string }) => event.key }),
     ...(setup.producerFunction === true && { producer: () => producer }),
     ...(setup.producerAlias === true && {
       producer: setup.producerFunction === true ? () => "renamed" : "renamed",
