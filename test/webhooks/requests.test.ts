@@ -79,7 +79,7 @@ test("with many schemas, a request of a tenant without a schema is not stored", 
   const { status, pool } = await requests(
     t,
     api(() => ({ tenant })),
-    { schema } as never,
+    { schema },
   );
   for (let i = 0; i < 7; i++) assert.equal(await status("1"), 500);
   tenant = "not a name!";
@@ -127,7 +127,7 @@ test("a request that is in quarantine gets 409, and after a retry the response t
   const { own, state, status, retryAll, runDue, admin } = await requests(t, api());
   state.trouble = () => quarantine("no");
   for (const id of ["1", "2"])
-    await own.process({ tenant: "a", producer: "ann", id, json: { id, key: "k" } } as never);
+    await own.process({ tenant: "a", producer: "ann", id, json: { id, key: "k" } });
   assert.equal(await status("1"), 409);
   const discarded = (await admin.listQuarantine()).find(({ messageId }) => messageId === "2")!;
   await admin.decide("discard", discarded.id, by);
@@ -240,7 +240,6 @@ const redirecting =
   async (_, { tx }) => {
     await tx.query(text);
     const response = Response.redirect("http://localhost/thanks", 303);
-    // eslint-disable-next-line @typescript-eslint/only-throw-error -- Some frameworks throw responses.
     if (isThrown) throw response;
     return response;
   };

@@ -89,7 +89,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
       ? byType(Object.fromEntries(types.map((type) => [type, handler])), { others: "ignore" })
       : handler,
   } as ConsumerDefinition["routes"][string];
-  if (world.has("keep-nothing") && isAtLeast(world.job.version, "0.14.0"))
+  if (world.isRequest && isAtLeast(world.job.version, "0.14.0"))
     Object.assign(route, {
       webhook: { ...route.webhook, ignoredStatus: 204, redirectsCommit: world.has("redirects") },
     });
