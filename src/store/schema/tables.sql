@@ -973,16 +973,3 @@ create view inbox.any_entry as
 -- If the schema was distributed before release 0.4.0, an upgrade has put the name of that copy into this function. So it is not among
 -- those that each release replaces.
 create function inbox.former_copy_name(copy text) returns text language sql return copy;
-
--- Nothing calls these. But if 0.12.0 misses one of their names, its doctor fails, and it reports no other problem.
--- No function of an application in the same schema has these arguments.
-do $names$
-declare
-  name text;
-begin
-  foreach name in array '{accept,call_earlier,cancel,first_kept,first_waiting,look,look_for,store_behind,take,take_effects,take_effects_spread,take_from,take_spread,withdraw}'::text[] loop
-    continue when to_regprocedure('inbox.' || name || '(cid, cid, cid)') is not null;
-    execute format('create function inbox.%I(cid, cid, cid) returns void language sql as %L', name, '');
-  end loop;
-end
-$names$;

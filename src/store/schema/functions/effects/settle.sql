@@ -133,10 +133,7 @@ begin
       from unnest(done_slots, done_tokens) as d (slot, token)
      where s.queue = queue_name and s.slot between low and high and s.slot = d.slot and s.lease_token = d.token;
   end if;
-  if coalesce(cardinality(settled), 0) = cardinality(positions) then
-    return null;
-  end if;
   return (select json_agg(p.position::text) from unnest(positions) as p (position)
-           where settled is null or p.position <> all (settled));
+           where coalesce(cardinality(settled), 0) <> cardinality(positions) and (settled is null or p.position <> all (settled)));
 end
 $$;
