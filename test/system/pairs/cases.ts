@@ -50,7 +50,8 @@ export const refusalOf = (one: Case): RegExp | undefined => pairsIn(one).map(ref
 /** Says why a pair means nothing, if it does. */
 export const whyApart = (pair: Pair): string | undefined =>
   either(pair, ({ needs, excludes }, other) => {
-    const needed = needs?.find((name) => name !== other && groupOf(name)?.includes(other));
+    const brought = [other, ...((entries[other].needs ?? []) as Name[])];
+    const needed = needs?.find((name) => brought.some((one) => name !== one && groupOf(name)?.includes(one)));
     return needed === undefined ? excludes?.[other] : `it needs ${needed}`;
   });
 
