@@ -1,5 +1,6 @@
 import { InboxError } from "../errors.ts";
 import type { RepairInput } from "../operate/repair-message.ts";
+import { settleEffect } from "../operate/settle-effect.ts";
 import type { ShownEntry } from "../operate/show-entry.ts";
 import { entry } from "./entry.ts";
 import { refusal, type Page } from "./page.ts";
@@ -28,6 +29,11 @@ export async function decideEntry(visit: Visit, id: string, form: URLSearchParam
         : "The payload stays the same.";
       const tried = await routesFor(visit, shown)?.dryRun(shown, await admin.repairedMessage(id, changes));
       return await entry(visit, id, { form, diff, tried });
+    }
+    if (kind === "arrived" || kind === "not-arrived") {
+      const resultJson = form.get("result")?.trim() || undefined;
+      await settleEffect(visit.store, id, { arrived: kind === "arrived", resultJson }, decider);
+      return link(visit, `entry/${id}`);
     }
     if (kind !== "retry" && kind !== "discard")
       return await refuse(400, "The form is incomplete. Load the page again.");

@@ -6,7 +6,7 @@ import {
   selectedIds,
   type Selection,
 } from "../store/quarantine/selection.ts";
-import { unansweredIds } from "../store/quarantine/unanswered.ts";
+import { risks, unansweredIds } from "../store/quarantine/unanswered.ts";
 import { commandLine, longCommand } from "./command-line.ts";
 import { decisionForm, type DecisionForm } from "./form.ts";
 import { html, type Html } from "./html.ts";
@@ -68,12 +68,17 @@ export async function decidePanel(visit: Visit, subject: Subject, why = ""): Pro
   const words = ["quarantine", "retry", ...(ids ?? []), kind === "apply" ? "--late" : undefined];
   const command = commandLine(visit, words, { ...flags, why: "…" });
   const retry = retryTexts(kind, { retryable, open: open.length, routes });
-  const discard = formFor(open, { kind: "discard", label: `Discard ${all(open.length)}`, asksNumber: true });
+  const doubtful = await unansweredIds(store, { ...filter, ids: open }, { kind: "discard" });
+  const certain = without(open, doubtful);
+  const discarding = { kind: "discard", asksNumber: true };
+  const some = doubtful.length === 0 ? all(open.length) : `${count(certain.length)} of ${count(open.length)}`;
+  const discard = html`${certain.length > 0 && formFor(certain, { ...discarding, label: `Discard ${some}` })}
+${doubtful.length > 0 && formFor(doubtful, { ...discarding, label: `Discard ${count(doubtful.length)} that did not arrive`, about: askFirst(doubtful.length, risks.discard) })}`;
   return panel(
     `Decide on ${all(open.length)}`,
     html`${encoded > 0 && leftOut}${routes.size > 0 && routeList(visit, subject, { routes, retryable })}
 ${retryable > 0 ? formFor(fitting, { ...retry, kind, command }) : unanswered.length === 0 && notRetryable(visit, subject)}
-${unanswered.length > 0 && formFor(unanswered, { kind, label: `Retry ${count(unanswered.length)} that did not arrive`, about: askFirst(unanswered.length, "A retry could make the destination act twice.") })}
+${unanswered.length > 0 && formFor(unanswered, { kind, label: `Retry ${count(unanswered.length)} that did not arrive`, about: askFirst(unanswered.length, risks.retry) })}
 <details><summary>Discard ${open.length === 1 ? "it" : "them"} instead</summary>${discard}</details>`,
   );
 }
@@ -83,7 +88,7 @@ const without = (ids: readonly string[], others: readonly string[]): readonly st
 ];
 
 const askFirst = (effects: number, risk: string): Html =>
-  html`<p>${counted(effects, "effect")} may have arrived. ${risk} Ask the destination about each.</p>
+  html`<p>${counted(effects, "effect")} may have arrived. ${risk} Ask the destination about each. If an effect has arrived, settle it on its own page first.</p>
 <label class="pick"><input type="checkbox" name="not-arrived" required> ${effects === 1 ? "It has not arrived" : "None of them has arrived"}</label>`;
 
 const all = (number: number): string => (number === 1 ? "it" : `all ${count(number)}`);

@@ -44,7 +44,7 @@ export function decisionPanel(
   { now }: Visit,
   { status, decision, decidedBy, decidedAt, why }: ShownEntry,
 ): Html {
-  const verb = decision === "retry" ? "retried" : status;
+  const verb = decision === "retry" ? "retried" : decision === "settle" ? "settled" : status;
   return html`<section class="panel"><h2>${decidedBy} ${verb} it</h2><p>“${why}”</p><p class="dim">${decidedAt && time(decidedAt, now)}</p></section>`;
 }
 

@@ -4,6 +4,7 @@ import { shownDiff, type ShownEntry } from "../operate/show-entry.ts";
 import { fateOf } from "../store/quarantine/fate.ts";
 import { countBehind } from "../store/queue/count-behind.ts";
 import { mayHaveArrived } from "../store/quarantine/may-have-arrived.ts";
+import { isInDoubt } from "../operate/settle-effect.ts";
 import { commandLine, longCommand } from "./command-line.ts";
 import { diffTable } from "./diff-table.ts";
 import { dryRunResult } from "./dry-run-result.ts";
@@ -14,6 +15,7 @@ import { messagePath, shownId } from "./message.ts";
 import { bar, empty, facts, is, notice, type Page } from "./page.ts";
 import { editable } from "./payload-form.ts";
 import { payloadView } from "./payload-view.ts";
+import { settleForms } from "./settle-forms.ts";
 import { clock, counted, problem, short, time } from "./show.ts";
 import { link, routesFor, type Visit } from "./visit.ts";
 
@@ -118,7 +120,6 @@ async function decidePart(visit: Visit, shown: ShownEntry, sent: Sent | undefine
     shown.consumer !== undefined &&
     html`<details${needsId && html` open`}><summary>${messageId === undefined ? "Give it an id" : "Change its id"}</summary>${input("Message id", "id", messageId)}${input("Producer", "producer", producer)}</details>`;
   const arrival =
-    canRepair &&
     shown.destination !== undefined &&
     (await mayHaveArrived(store, id)) &&
     html`<p>This effect may have arrived. Ask its destination before you retry it or change the payload.</p>
@@ -137,6 +138,7 @@ ${arrival}
 <div class="row"><button class="main" name="do" value="retry">Retry${route !== undefined && ` in ${route}`}</button> ${canRepair && editable(shown.body?.payload) !== undefined && html`<button formnovalidate name="do" value="try">${routesFor(visit, shown) === undefined ? "Compare" : "Dry run"}</button>`}</div>
 ${waits}
 ${longCommand(needsId ? commandLine(visit, ["quarantine", "repair", id], { id: "…", module: "…", why: "…" }) : commandLine(visit, ["quarantine", "retry", id, late], { why: "…" }))}</form>
+${(await isInDoubt(store, shown)) && settleForms(visit, id, sent?.form)}
 <details${sent?.form.get("do") === "discard" && html` open`}><summary>Discard instead</summary><form class="panel" method="post" action="${action}" aria-label="Discard instead">
 ${formId()}${input(`Why you discard it, recorded with your name (${me.name})`, "why")}
 <div class="row"><button name="do" value="discard">Discard</button></div></form></details>`;

@@ -48,7 +48,7 @@ export function decisionForm({ me }: Visit, form: DecisionForm): Html {
 ${formId()}${hiddenFields({ shown: description })}${about}
 <label>Reason, recorded with your name (${me.name}) <input name="why" value="${exact(why)}" required maxlength="4096" autocomplete="off"></label>
 ${asksNumber && html`<label>To confirm, type ${shown?.count} <input name="confirm" required inputmode="numeric" autocomplete="off"></label>`}
-<div class="row"><button${kind !== "discard" && html` class="main"`}${kind !== undefined && html` name="do" value="${kind}"`}>${label}</button></div>
+<div class="row"><button${kind !== "discard" && kind !== "not-arrived" && html` class="main"`}${kind !== undefined && html` name="do" value="${kind}"`}>${label}</button></div>
 ${command && longCommand(command)}</form>`;
 }
 

@@ -74,6 +74,13 @@ function attempted(
 ): Moment {
   if (code === "cancelled")
     return { at, kind: "", what: canceller === undefined ? "Cancelled" : `Cancelled by ${canceller}` };
+  if (code === "settled")
+    return {
+      at,
+      kind: "good",
+      what: "Recorded as delivered",
+      more: result && html`<code>${short(result, 500)}</code>`,
+    };
   if (code === "renewed") return { at, kind: "wait", what: "Expired, and was given a new lifetime" };
   const [kind, what] =
     code === "endpoint-gone" ? (["", "Discarded, because its endpoint is gone"] as const) : outcomes[outcome];

@@ -16,6 +16,7 @@ import type { Store } from "../store/store.ts";
 import { within } from "../util/within.ts";
 import { doctor, findingOf, type Finding } from "./doctor.ts";
 import { stuckChecks } from "./stuck-checks.ts";
+import { settleAdvice } from "./work-checks.ts";
 
 /**
  * Called once for each new problem: an error that put messages into quarantine, a conflict, or anything else that
@@ -189,7 +190,7 @@ function ofProblem(
   return findingOf(store, "quarantine-open", {
     problem: `There are new ${what} in quarantine: ${code} (${count} so far).`,
     why: "They could not be processed, and are not tried again by themselves. Later ones with the same key may wait behind them.",
-    fix: "See the error of the first one, and how many there are. Then retry, repair or discard them:",
+    fix: `${consumer === undefined ? settleAdvice : ""}See the error of the first one, and how many there are. Then retry, repair or discard them:`,
     commands: [`inbox quarantine show ${sample}`, "inbox quarantine list --groups"],
     about: [`${what} ${group ?? code}`],
   });

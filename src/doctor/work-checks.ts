@@ -104,7 +104,7 @@ export const workChecks = {
     ifAny(counts(queues, "quarantined"), (list) => ({
       problem: `Someone has to decide about what is in quarantine: ${list}.`,
       why: "It could not be processed, and is not tried again by itself.",
-      fix: `${withoutRoutesAdvice(strays.filter((one) => one.isQuarantined))}See what went wrong, then retry, repair or discard it:`,
+      fix: `${withoutRoutesAdvice(strays.filter((one) => one.isQuarantined))}${queues.some(({ destination, quarantined }) => destination !== undefined && quarantined > 0) ? settleAdvice : ""}See what went wrong, then retry, repair or discard it:`,
       commands: ["inbox quarantine list --groups"],
     })),
 
@@ -166,6 +166,10 @@ function pauseProblem(pauses: readonly PausedPart[], why: string): Problem | und
 }
 
 /** The queues that have some. */
+/** For findings about effects in quarantine. */
+export const settleAdvice =
+  "If an effect may have arrived, ask its destination, and record the answer with inbox quarantine settle. ";
+
 const counts = (queues: readonly QueueStatus[], name: "quarantined" | "blockedKeys"): readonly Part[] =>
   queues
     .filter((queue) => queue[name] > 0)

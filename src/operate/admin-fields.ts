@@ -76,5 +76,5 @@ export const quarantineFields: OptionRules<QuarantineFilter> = {
   ...timeFields,
   group: aText,
   text: aText,
-  status: anyOf("open", "retried", "repaired", "discarded", "all"),
+  status: anyOf("open", "retried", "repaired", "discarded", "settled", "all"),
 };

@@ -26,6 +26,7 @@ import type { GivenUp, GiveUpOptions } from "./give-up.ts";
 import type { RetentionStatus } from "./retention/retention-status.ts";
 import type { RepairInput } from "./repair-message.ts";
 import type { WaitingPage, WaitingSearch, WaitingSearchOptions } from "./search-waiting.ts";
+import type { SettleInput } from "./settle-effect.ts";
 import type { RepairPreview, ShownEntry } from "./show-entry.ts";
 import type { ResendFilter, ResendOptions, Resent } from "./resend.ts";
 import type { EffectHistoryListOptions, HistoryListOptions } from "./show-history.ts";
@@ -147,7 +148,8 @@ export interface Admin {
    * - `retry`: a worker or relay processes it again, in its old place. An effect that may have arrived longer ago than its
    *   `retry.idempotencyWindowMs` needs `notArrived`.
    * - `apply`: the same for a `late` message. It may have been applied before its id was deleted, so find out first.
-   * - `discard`: it is not processed. Messages that wait behind it go on.
+   * - `discard`: it is not processed. Messages that wait behind it go on. With a `resultRoute`, an effect that may have
+   *   arrived needs `notArrived`.
    *
    * Rejects with `entry-missing`, `already-decided`, `already-applied`, `already-waiting` or `decision-needs`.
    */
@@ -168,6 +170,11 @@ export interface Admin {
    * Rejects as `decide` does, or with `invalid-payload`. An effect that may have arrived needs `notArrived`.
    */
   repair(id: string, changes: RepairInput, decider: Decider): Promise<string>;
+  /**
+   * Records what a destination says about an effect in quarantine that may have arrived, and resolves with the decision's id. The effect then counts as
+   * sent or as discarded, and its `resultRoute` is told. Rejects with `entry-missing`, `already-decided` or `decision-needs`.
+   */
+  settle(id: string, answer: SettleInput, decider: Decider): Promise<string>;
   /** What a repair would change. Rejects if `repair` would refuse the message, and decides nothing. */
   previewRepair(id: string, changes: RepairInput): Promise<RepairPreview>;
   /** The message as a retry or a repair would process it, for a dry run. Nothing in it is redacted. */

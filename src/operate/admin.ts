@@ -50,6 +50,7 @@ import { searchWaiting } from "./search-waiting.ts";
 import { pointerTree } from "../message/json-pointer.ts";
 import { movedValues } from "./hidden-parts.ts";
 import { showEntry, showRepair } from "./show-entry.ts";
+import { settleEffect, settlementOf } from "./settle-effect.ts";
 import { resend } from "./resend.ts";
 import { listHistory, type HistoryListOptions } from "./show-history.ts";
 import { consumerStates } from "../store/consumer-states.ts";
@@ -95,7 +96,7 @@ export function createAdmin(options: AdminOptions): Admin {
       throw new InboxError(
         "decision-needs",
         `Entry ${entry.id} is an effect that may have arrived. Its destination could confirm the repaired effect without acting on it, ` +
-          "because the id stays the same. Ask the destination. If the effect has arrived, discard the entry, and request a correction " +
+          "because the id stays the same. Ask the destination. If the effect has arrived, record that with inbox quarantine settle, and request a correction " +
           "as a new effect. If not, repair it with --not-arrived (in code: notArrived: true).",
       );
     return request;
@@ -178,6 +179,7 @@ export function createAdmin(options: AdminOptions): Admin {
       const [chosen, who] = [checkedFilter(filter), checkedEntryDecider(decider)];
       return finishDecision(store, await decideMany(store, kind, chosen, { ...who, expected }), options);
     },
+    settle: async (id, answer, decider) => settleEffect(store, id, settlementOf(answer), decider),
     async repair(id, changes, decider) {
       const checked = checkedDecider(decider);
       const entry = await openEntry(id);

@@ -116,7 +116,7 @@ export function tooLate(
   const why = hasElapsed
     ? "Its first attempt is longer ago than retry.maxElapsedMs."
     : "The destination may have forgotten its idempotency key, because retry.idempotencyWindowMs has passed.";
-  const text = `${why} Ask the destination whether it arrived before you retry it.`;
+  const text = `${why} Ask the destination whether it arrived. Then use inbox quarantine settle, or retry it with --not-arrived.`;
   const error = taken.mayHaveArrived === true ? `${earlierAttempt} ${text}` : text;
   return givenUp(taken, { code: "attempts-exhausted", error }, settings);
 }

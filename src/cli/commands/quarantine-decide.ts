@@ -45,7 +45,11 @@ needs --not-arrived, because its destination could act twice. Ask the
 destination first. Without that option, a filter leaves such effects out.`,
   discard: `
 Discarded messages are never processed, and their redeliveries are still
-recognized. Later messages with the same key continue.`,
+recognized. Later messages with the same key continue.
+
+If an effect may have arrived and its destination has a resultRoute, ask the
+destination first. Then pass --not-arrived, or use "inbox quarantine settle".
+Without that option, a filter leaves such effects out.`,
 };
 
 const notes = (verb: keyof typeof about): string => `${about[verb]}
@@ -69,9 +73,10 @@ filter names something unknown.`;
 
 /** `inbox quarantine retry`: messages are handled again, effects are sent again. */
 export const quarantineRetryCommand = (io: Io): Command =>
-  decideCommand(io, "retry", "process entries again, unchanged")
-    .option("--late", "retry late messages; first check that they were never applied")
-    .option("--not-arrived", "confirm that the destination never received these effects");
+  decideCommand(io, "retry", "process entries again, unchanged").option(
+    "--late",
+    "retry late messages; first check that they were never applied",
+  );
 
 /** `inbox quarantine discard`: nothing more happens to the entries. */
 export const quarantineDiscardCommand = (io: Io): Command =>
@@ -81,6 +86,7 @@ const decideCommand = (io: Io, verb: keyof typeof about, description: string): C
   addFilter(decisionCommand(verb, description, notes(verb)))
     .argument("[ids...]", "entry ids, as shown by inbox quarantine list")
     .option("--all", "all open entries")
+    .option("--not-arrived", "confirm that the destination never received these effects")
     .option("--expected <n>", "the number of entries that you expect to match", wholeNumber(0, 2_147_483_647))
     .addOption(doubtsOption("an unknown name in a filter"))
     .action((ids: readonly string[], options: Options) => {
@@ -102,7 +108,7 @@ const decideCommand = (io: Io, verb: keyof typeof about, description: string): C
         const unanswered = await unansweredIds(store, filter, { ...options, kind: work.kind });
         sayLeft(io, [
           encoded > 0 && encodedText(encoded),
-          unanswered.length > 0 && unansweredText(unanswered.length),
+          unanswered.length > 0 && unansweredText(work.kind, unanswered.length),
         ]);
         if (options.dryRun) return previewMany(work, filter, encoded + unanswered.length);
         // --late asks for the late messages only.
@@ -136,7 +142,7 @@ async function previewEach({ io, admin, store, kind, options }: Work, ids: reado
     printRows<QuarantineRow>(io, [row], { json, none: "", cells: entryColumns([row]) });
   }
   const unanswered = await unansweredIds(store, { ids }, { ...options, kind });
-  sayLeft(io, [unanswered.length > 0 && unansweredText(unanswered.length)]);
+  sayLeft(io, [unanswered.length > 0 && unansweredText(kind, unanswered.length)]);
 }
 
 async function previewMany(

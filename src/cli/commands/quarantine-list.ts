@@ -54,7 +54,7 @@ export const quarantineListCommand = (io: Io): Command =>
   addFilter(storeCommand("list", "list entries, newest first, or group them by error", notes))
     .addOption(
       new Option("--status <status>", "only entries with this status")
-        .choices(["open", "retried", "repaired", "discarded", "all"])
+        .choices(["open", "retried", "repaired", "discarded", "settled", "all"])
         .default("open"),
     )
     .addOption(new Option("--groups", "group similar errors and count them").conflicts("bodies"))

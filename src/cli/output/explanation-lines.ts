@@ -143,6 +143,7 @@ const short = (text: string): string => cell(text, 200);
 
 function attemptLine({ at, outcome, code, error, status, tookMs }: AttemptRow): string {
   if (code === "cancelled") return `${at.toISOString()} cancelled`;
+  if (code === "settled") return `${at.toISOString()} sent, as an operator has recorded`;
   if (code === "renewed") return `${at.toISOString()} expired, and was given a new lifetime`;
   const facts = [code, status && `status ${status}`, tookMs && `${tookMs} ms`, error && short(error)];
   return `${at.toISOString()} ${[outcome, ...facts.filter(Boolean)].join(", ")}`;

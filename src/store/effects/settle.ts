@@ -46,7 +46,7 @@ export interface SettleRequest {
   readonly report?: ((tx: Connection, gone: readonly string[]) => Promise<void>) | undefined;
 }
 
-/** Slots and effects by their primary keys. The arguments of the function are fixed, so the terms reach `attempt` as its columns' defaults. */
+/** Slots and effects by their primary keys. The arguments of the function are fixed, so the terms reach it as settings. */
 const settling = stated(
   "settled",
   6,
@@ -60,7 +60,8 @@ const settling = stated(
                            || set_config('transactional_inbox.key_forms', $23::text, true) is not null then $18::text::text[] end)`,
 );
 
-const resultLimit = 4_096;
+/** How much of a result an attempt keeps. */
+export const resultLimit = 4_096;
 
 /** The result of a failed attempt. By it, `inbox.is_unclear` tells it from one of an earlier release, which proves nothing. */
 const notAccepted = "not accepted";

@@ -21,6 +21,8 @@ import { hasId, idsValue, type Selection } from "./selection.ts";
 import {
   answerNeeded,
   arrivalSubject,
+  endDoubt,
+  lockEntry,
   unansweredIds,
   unansweredText,
   type EntryDecider,
@@ -92,18 +94,30 @@ export async function decide(
 ): Promise<string> {
   if (!isRowId(id)) throw entryMissing(id);
   const unanswered = await unansweredIds(store, { ids: [id] }, { ...decider, kind });
-  if (unanswered.length > 0) throw answerNeeded(store, id);
+  if (unanswered.length > 0) throw answerNeeded(store, kind, id);
   const subject = { id, ...arrivalSubject(decider) };
   return transaction(store, async (connection) => {
     // The function decide does not know `conflictsWithLate`, `earlierRepairs` and `isFromReplay`.
     const obstacle = await obstacleTo(connection, kind, id);
     if (obstacle !== undefined) throw obstacle;
     const decision = await insertDecision(connection, decider, { kind, subject, matched: 1 });
-    const values = [decision, kind, numberArray([id])];
-    const reached = await onlyValue<number>(connection.rows(decideSql, values));
-    if (reached === 0) throw (await obstacleTo(connection, kind, id)) ?? entryMissing(id);
+    if (kind === "discard" && decider.notArrived === true) {
+      await lockEntry(connection, id);
+      await endDoubt(connection, { id, decision });
+    }
+    await carryOutOne(connection, kind, { id, decision });
     return decision;
   });
+}
+
+/** Carries out a decision about one row in the open transaction. Rejects as `decide` does. */
+export async function carryOutOne(
+  tx: Connection,
+  kind: DecisionKind,
+  { id, decision }: Readonly<Record<"id" | "decision", string>>,
+): Promise<void> {
+  const reached = await onlyValue<number>(tx.rows(decideSql, [decision, kind, numberArray([id])]));
+  if (reached === 0) throw (await obstacleTo(tx, kind, id)) ?? entryMissing(id);
 }
 
 /** How many rows someone has confirmed. */
@@ -138,11 +152,12 @@ export async function decideMany(
   return transaction(store, async (connection) => {
     const id = await insertDecision(connection, decider, decision);
     const matched = await onlyValue<number>(connection.rows(chooseSql(filter), [...values, id, ...chosenBy]));
+    if (kind === "discard" && decider.notArrived === true) await endDoubt(connection, { decision: id });
     if (matched === expected || shown !== undefined) return id;
     throw new InboxError(
       "count-changed",
       `${matched} open entries match, not ${expected}. Nothing was decided. Look again, and confirm the new number.` +
-        (unanswered.length > 0 ? ` ${unansweredText(unanswered.length)}` : ""),
+        (unanswered.length > 0 ? ` ${unansweredText(kind, unanswered.length)}` : ""),
     );
   });
 }

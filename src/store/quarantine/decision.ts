@@ -171,7 +171,7 @@ export function leftCount({ kind, subject, matched, done, finishedAt }: Decision
 /** A scan of a table with one row for each decision. */
 const reachedSql = `
 select d.kind, sum(d.done)::float8 as entries from inbox.decision d
- where d.kind in ('retry', 'apply', 'repair', 'discard') group by d.kind`;
+ where d.kind in ('retry', 'apply', 'repair', 'discard', 'settle') group by d.kind`;
 
 /** How many entries of quarantine each kind of decision has reached. */
 export const countDecided = (

@@ -8,9 +8,9 @@ import { ownKeyColumn } from "../queue/own-key.ts";
 
 /**
  * `open`: needs a decision. `retried`: was given back unchanged. `repaired`: was given back with another payload or id.
- * `discarded`: will not be processed.
+ * `discarded`: will not be processed. `settled`: someone has recorded that the effect has arrived.
  */
-export type QuarantineStatus = "open" | "retried" | "repaired" | "discarded";
+export type QuarantineStatus = "open" | "retried" | "repaired" | "discarded" | "settled";
 
 /** A message or an effect in quarantine. Times are the database's. */
 export interface QuarantineRow {
@@ -63,7 +63,7 @@ export interface QuarantineRow {
   /** The decision about it. An open row can have one that is still being carried out. */
   readonly decisionId: string | undefined;
   /** What was decided, if anything. */
-  readonly decision: "retry" | "apply" | "repair" | "discard" | undefined;
+  readonly decision: "retry" | "apply" | "repair" | "discard" | "settle" | undefined;
   /** Who decided. */
   readonly decidedBy: string | undefined;
   /** When that was decided. */

@@ -1,7 +1,9 @@
 // Some decisions about an effect that may have arrived are only safe once someone has asked its destination.
 import { InboxError } from "../../errors.ts";
 import { printedCommand } from "../../message/printed-command.ts";
-import { query, type StoreCore } from "../connection.ts";
+import { numberArray } from "../array.ts";
+import { query, type Connection, type StoreCore } from "../connection.ts";
+import { hasResultRoute } from "../effects/result-routes.ts";
 import { routeValue } from "../queue/route-names.ts";
 import type { Decider } from "./decision.ts";
 import { filterValues, matchesFilter, matchesRoute, type DecisionKind } from "./quarantine-filter.ts";
@@ -23,18 +25,26 @@ export const arrivalSubject = ({ notArrived }: Arrival): Arrival =>
 /** Relays before 0.14.0 did not record their window, so their effects get the shortest default. */
 const assumedWindowMs = 50 * 60_000;
 
-/** Effects by quarantine_list or the primary key, and their attempts by attempt_digest. On Citus, a shard cannot call the function. */
-const unansweredSql = (selection: Selection): string => `
-with doubtful as materialized (
-  select q.id, q.position, coalesce(tried.windows[1], ${assumedWindowMs}) as window_ms
-    from inbox.quarantine q
-   cross join lateral (
-         select bool_or(inbox.is_unclear(a.outcome, a.code, a.result)) as is_unclear,
-                array_agg(a.window_ms order by a.at desc) filter (where a.window_ms is not null) as windows
-           from inbox.attempt a where a.digest = q.digest) tried
-   where starts_with(q.queue, '>') and q.decision_id is null and tried.is_unclear
-     and ${matchesFilter} and ${hasId("$13")} and ${matchesRoute(selection, "$14")})
-select d.id::text as id from doubtful d where inbox.repeatable_for(d.position, d.window_ms, d.window_ms) <= 0`;
+/** The function `decide` enforces the same rule. By primary keys. */
+const hasRouteSql = `exists (select from inbox.waiting w where w.position = q.position and ${hasResultRoute("w")} offset 0)`;
+
+/** Effects that may have arrived, by quarantine_list or the primary key, and their attempts by attempt_digest. */
+const doubtfulSql = (selection: Selection, kind: DecisionKind): string => `
+select q.id::text as id, q.position::text as "position", coalesce(tried.windows[1], ${assumedWindowMs})::text as "windowMs"
+  from inbox.quarantine q
+ cross join lateral (
+       select bool_or(inbox.is_unclear(a.outcome, a.code, a.result)) as is_unclear,
+              array_agg(a.window_ms order by a.at desc) filter (where a.window_ms is not null) as windows
+         from inbox.attempt a where a.digest = q.digest) tried
+ where starts_with(q.queue, '>') and q.decision_id is null and tried.is_unclear
+   and ${matchesFilter} and ${hasId("$13")} and ${matchesRoute(selection, "$14")} and ${kind === "discard" ? hasRouteSql : "true"}`;
+
+type Doubtful = Readonly<Record<"id" | "position" | "windowMs", string>>;
+
+/** Relays ask the same function. It needs a statement of its own, because on Citus a shard cannot call it. */
+const lateSql = `
+select d.id::text as id from unnest($1::text::bigint[], $2::text::bigint[], $3::text::bigint[]) as d (id, position, window_ms)
+ where inbox.repeatable_for(d.position, d.window_ms, d.window_ms) <= 0`;
 
 /** The ids of the open entries that a decision may only reach with `notArrived`. None if it has that. */
 export async function unansweredIds(
@@ -42,25 +52,62 @@ export async function unansweredIds(
   selection: Selection,
   { kind, notArrived }: Arrival & { readonly kind: DecisionKind | undefined },
 ): Promise<readonly string[]> {
-  if (kind !== "retry" || notArrived === true || selection.consumer !== undefined) return [];
+  if ((kind !== "retry" && kind !== "discard") || notArrived === true || selection.consumer !== undefined)
+    return [];
   const values = [
     ...filterValues(store, { ...selection, status: "open" }),
     idsValue(selection),
     await routeValue(store, selection.route),
   ];
-  return (await query<{ id: string }>(store, unansweredSql(selection), values)).map(({ id }) => id);
+  const doubtful = await query<Doubtful>(store, doubtfulSql(selection, kind), values);
+  if (kind === "discard" || doubtful.length === 0) return doubtful.map(({ id }) => id);
+  const columns = (["id", "position", "windowMs"] as const).map((name) =>
+    numberArray(doubtful.map((row) => row[name])),
+  );
+  return (await query<{ id: string }>(store, lateSql, columns)).map(({ id }) => id);
 }
 
+/** Why each kind of decision needs the answer. */
+export const risks = {
+  retry: "The destination may have forgotten the idempotency key, so a retry could make it act twice.",
+  discard: "After a discard, the destination's resultRoute is told that nothing has arrived.",
+} as const;
+
+const verbOf = (kind: DecisionKind): keyof typeof risks => (kind === "discard" ? kind : "retry");
+
 /** The error for a decision about one of the `unansweredIds`. */
-export const answerNeeded = ({ schema }: StoreCore, id: string): InboxError =>
+export const answerNeeded = ({ schema }: StoreCore, kind: DecisionKind, id: string): InboxError =>
   new InboxError(
     "decision-needs",
-    `Entry ${id} is an effect that may have arrived, and its destination may have forgotten the idempotency key since. A retry could ` +
-      "make it act twice, so ask the destination first. If the effect has not arrived (in code: notArrived: true), run: " +
-      printedCommand(schema, `quarantine retry ${id} --not-arrived`),
+    `Entry ${id} is an effect that may have arrived. ${risks[verbOf(kind)]} Ask the destination first. ` +
+      `If the effect has arrived, run: ${printedCommand(schema, `quarantine settle ${id} --arrived`)}. ` +
+      `If not (in code: notArrived: true), run: ${printedCommand(schema, `quarantine ${verbOf(kind)} ${id} --not-arrived`)}`,
   );
 
 /** Says that a decision about many leaves out the `unansweredIds`. */
-export const unansweredText = (count: number): string =>
-  `Effects that are left out, because they may have arrived and a retry could make the destination act twice: ${count.toLocaleString("en-US")}. ` +
-  "Ask the destination about each. To retry those that have not arrived, add --not-arrived (in code: notArrived: true).";
+export const unansweredText = (kind: DecisionKind, count: number): string =>
+  `Effects that are left out, because they may have arrived: ${count.toLocaleString("en-US")}. ${risks[verbOf(kind)]} ` +
+  "Ask the destination about each. Record those that have arrived with inbox quarantine settle. " +
+  `To ${verbOf(kind)} the others, add --not-arrived (in code: notArrived: true).`;
+
+/** By primary key. */
+const lockSql = "select from inbox.quarantine q where q.id = $1::text::bigint for update";
+
+/** Makes others who decide about this entry wait until the transaction ends. */
+export const lockEntry = (tx: Connection, id: string): Promise<unknown> => tx.rows(lockSql, [id]);
+
+/** Entries by their primary key or their decision, and attempts by attempt_digest. */
+const endDoubtSql = `
+update inbox.attempt a set outcome = case when a.code = 'cancelled' then 'rejected' else 'failed' end, result = 'not accepted'
+  from (select q.digest, q.position from inbox.quarantine q
+         where q.status = 'open' and starts_with(q.queue, '>') and (q.id = $1::text::bigint or q.decision_id = $2::text::bigint) offset 0) e
+ where a.digest = any (array[e.digest]) and coalesce(a.position, e.position) = e.position and inbox.is_unclear(a.outcome, a.code, a.result)`;
+
+/**
+ * Records that no attempt has delivered the effects which a decision is about to discard, so that nothing reports them as doubtful later.
+ * `id`: an entry that the decision has not marked. Call it with the entries locked.
+ */
+export const endDoubt = (
+  tx: Connection,
+  { id, decision }: { readonly id?: string; readonly decision: string },
+): Promise<unknown> => tx.rows(endDoubtSql, [id, decision]);

@@ -355,8 +355,8 @@ create table inbox.attempt (
   predates_window  boolean not null default false,
   -- What a relay says about its destination: its retry.idempotencyWindowMs, and the forms in which it sends the idempotency key.
   -- Null: a message, a relay that has died, or a release before 0.14.0.
-  window_ms        bigint default nullif(current_setting('transactional_inbox.window_ms', true), '')::bigint,
-  key_forms        text collate "C" default nullif(current_setting('transactional_inbox.key_forms', true), ''),
+  window_ms        bigint,
+  key_forms        text collate "C",
   constraint attempt_outcome check (outcome in ('failed', 'sent', 'ambiguous', 'rejected', 'expired'))
 );
 create index attempt_digest on inbox.attempt (digest);
@@ -582,7 +582,7 @@ create table inbox.quarantine (
   position              bigint not null,
   digest                uuid,
   -- open: waits for a decision. retried: went back to waiting unchanged. repaired: went back with another body. discarded: will
-  -- not be processed.
+  -- not be processed. settled: someone has recorded that the effect has arrived.
   status                text collate "C" not null default 'open',
   first_failed_at       timestamptz not null,
   last_failed_at        timestamptz not null default clock_timestamp(),
@@ -637,10 +637,10 @@ create table inbox.quarantine (
   -- the copy back.
   failed_deliveries     integer,
   constraint quarantine_pkey primary key (id),
-  constraint quarantine_status check (status in ('open', 'retried', 'repaired', 'discarded')),
   constraint quarantine_identity check ((digest is null) = (message_id is null)),
   constraint quarantine_decided check ((status = 'open') = (decided_at is null))
 );
+alter table inbox.quarantine add constraint quarantine_status check (status in ('open', 'retried', 'repaired', 'discarded', 'settled')) not valid;
 create unique index quarantine_open on inbox.quarantine (position) where status = 'open';
 create unique index quarantine_body on inbox.quarantine (digest, fingerprint) where status = 'open' and digest is not null;
 create index quarantine_list on inbox.quarantine (queue, id) where status = 'open';
@@ -680,7 +680,7 @@ create table inbox.decision (
   constraint decision_pkey primary key (id),
   constraint decision_kind
     check (kind in ('retry', 'apply', 'repair', 'discard', 'purge', 'window', 'erase', 'retire', 'retire-source', 'pause', 'resume', 'cancel',
-    'pause-route', 'resume-route', 'pause-destination', 'resume-destination', 'resend', 'give-up'))
+    'pause-route', 'resume-route', 'pause-destination', 'resume-destination', 'resend', 'give-up', 'settle'))
 );
 create index decision_unfinished on inbox.decision (id) where finished_at is null;
 create unique index decision_retired on inbox.decision (queue) where kind = 'retire';

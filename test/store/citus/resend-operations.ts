@@ -96,6 +96,36 @@ export const resendOperations: Operations = {
       [...(await dueTimes(store, [String(digest)])).keys()],
     ];
   },
+  "settle effects": async ({ store, schema, admin }) => {
+    const bank = { destination: "doubtful" };
+    const consumer = defineConsumer({
+      name: "settler",
+      schema,
+      pool: store.driver.pool as never,
+      logger: keepLog().logger,
+      routes: {
+        orders: {
+          handler(_, { outbox }) {
+            for (const id of ["a", "b", "c"]) outbox.send({ destination: "doubtful", id, key: id, json: {} });
+          },
+        },
+      },
+      destinations: { doubtful: { history: "1d", deliver: () => "perhaps" as never } },
+    });
+    await consumer.route("orders").process({ producer: "web", id: "order", json: {} });
+    await consumer.start({ port: false, signals: false });
+    const entries = await until(
+      () => admin.listQuarantine(bank),
+      ({ length }) => length === 3,
+    );
+    await consumer.close();
+    await admin.countQuarantine(bank, "retry");
+    await admin.countQuarantine(bank, "discard");
+    await admin.settle(entries[0]!.id, { arrived: true, result: {} }, ann);
+    await admin.settle(entries[1]!.id, { arrived: false }, ann);
+    await admin.decideMany("discard", bank, { ...ann, notArrived: true, expected: 1 });
+    return (await admin.listQuarantine({ ...bank, status: "all" })).map(({ status }) => status);
+  },
   "keep effects, resend them, and erase them": async ({ store, schema, pool, admin, column }) => {
     const consumer = defineConsumer({
       name: "sender",
@@ -127,7 +157,6 @@ export const resendOperations: Operations = {
     const [entry] = await admin.listQuarantine(partner);
     await admin.repair(entry!.id, { payload: "1" }, ann);
     await consumer.runDue({ timeLimitMs: 120_000 });
-    await admin.countQuarantine(partner, "retry");
     await admin.decideMany("discard", partner, { ...ann, expected: 1 });
     const [digest] = await column("select digest_of('>partner', '', 'sender', 'forgotten')");
     for (const table of ["effect", "attempt", "effect_key"])

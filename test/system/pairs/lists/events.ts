@@ -16,6 +16,7 @@ import { destination } from "../world/service.ts";
 import { burst, prepareBurst, sendOthers, waitFor } from "../world/traffic.ts";
 import type { World } from "../world/world.ts";
 import { renewal } from "../world/renewal.ts";
+import { settling } from "../world/settling.ts";
 import { cancelWrongMails } from "../world/wrong-mails.ts";
 import { noResults, noRuns, outages, pauseMs, type Event } from "./entry.ts";
 
@@ -117,7 +118,7 @@ export const events = {
     needs: ["history"],
     begin: (world) => world.fleet.deploy({ takesRefunds: true }),
     command(world): Promise<unknown> {
-      const route = world.has("own-routes") ? ["--route", world.release.route] : [];
+      const route = world.has("own-routes", "settle") ? ["--route", world.release.route] : [];
       return world.operator.untilDone(
         "history",
         "apply",
@@ -158,6 +159,15 @@ export const events = {
     excludes: { "rename-consumer": "a reminder waits only for the messages of the consumer that gets it" },
     heldBackBy: outages,
     ...ownRoutes,
+  },
+  settle: {
+    since: "0.14.0",
+    ownCases: ["stripe", "source", "accept,many-schemas,payload-keys,stop"],
+    excludes: {
+      "rename-consumer": "the result route belongs to one name",
+    },
+    heldBackBy: outages,
+    ...settling,
   },
   "give-up": {
     since: "0.12.0",

@@ -5,6 +5,7 @@ import { isOfTheStage } from "../oracle/exceptions.ts";
 import { moduleFor, runCommand, type Ended } from "./commands.ts";
 import type { Correction } from "./corrections.ts";
 import { consumerOf, firstRelease } from "./service.ts";
+import { payouts, settlePayouts } from "./settling.ts";
 import { repeat } from "./traffic.ts";
 import type { World } from "./world.ts";
 
@@ -177,7 +178,9 @@ export class Operator {
 
   async #retryQuarantine(schema: string, inSchema: readonly string[]): Promise<void> {
     const world = this.#world;
-    const entries = await (await this.admin(schema)).listQuarantine({ limit: 999 });
+    if (world.has("settle")) await settlePayouts(world);
+    const all = await (await this.admin(schema)).listQuarantine({ limit: 999 });
+    const entries = all.filter(({ destination }) => destination !== payouts);
     await this.noteQuarantined(entries);
     for (const name of new Set([firstRelease.name, world.release.name])) {
       const ids = entries

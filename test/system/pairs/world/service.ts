@@ -27,6 +27,7 @@ import { letterIn, markerOf, tenant, types, type Letter, type Run } from "./jour
 import { ownRoutesOf, reminderFor } from "./own-routes.ts";
 import { callService } from "./partial-failures.ts";
 import { changingKeys } from "./rekey.ts";
+import { payoutsOf } from "./settling.ts";
 import { takesRefunds } from "./traffic.ts";
 import type { World } from "./world.ts";
 
@@ -111,9 +112,11 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
       [release.route]: route,
       ...(name !== release.name && !isRenamed && { renamed: { handler } }),
       ...own?.routes,
+      ...(world.has("settle") && payoutsOf().routes),
     },
     destinations: {
       ...own?.destinations,
+      ...(world.has("settle") && payoutsOf().destinations),
       ...(world.has("effects") && {
         [destination]: {
           deliver: world.has("plain-nats")

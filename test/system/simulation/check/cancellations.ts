@@ -17,7 +17,7 @@ export function checkCancellations({ journal, owed }: View): void {
     const isTrue = {
       cancelled: arrivals.length === 0,
       replaced: arrivals.every((call) => call.effect.isReplacement),
-      "already-sent": arrivals.some(({ status }) => status === 200),
+      "already-sent": arrivals.some(({ status }) => status === 200) || journal.settledEffects.has(name),
     }[answer as string];
     if (isTrue !== undefined)
       journal.expect(

@@ -68,7 +68,7 @@ function checkOutcomes({ journal, owed }: View): void {
     if (outcome === "sent")
       journal.expect(
         "an effect is recorded as sent only if it was confirmed",
-        calls.some(({ status }) => status === 200),
+        calls.some(({ status }) => status === 200) || journal.settledEffects.has(name),
         name,
         id,
       );
@@ -76,6 +76,8 @@ function checkOutcomes({ journal, owed }: View): void {
       journal.expect("an effect that expired did not arrive", !calls.some((call) => call.arrived), name, id);
     if (outcome === "expired" || (outcome === "ambiguous" && !isCancelled(journal, name)))
       journal.expect("only an effect with a lifetime expires", effect.lifetimeMs !== undefined, name, id);
+    if (journal.settledEffects.has(name))
+      journal.expect("decisions hold", outcome !== "discarded", `${name} has arrived, and is discarded`, id);
     if (journal.discardedEffects.has(name))
       journal.expect("decisions hold", outcome !== "sent", `${name} was discarded, and is sent`, id);
   }

@@ -142,6 +142,8 @@ export class Journal {
   readonly begun: { destination: string; tenant: string; process: number; at: number }[] = [];
   /** The names of effects that an operator discarded. */
   readonly discardedEffects = new Set<string>();
+  /** The names of effects that an operator settled as arrived. */
+  readonly settledEffects = new Set<string>();
   /** How often the handler of each message failed, and when. */
   readonly failed = new Map<string, number>();
   readonly failures: { id: string; way: Way; process: number; at: number }[] = [];

@@ -193,7 +193,7 @@ function choose({ schema, row, message }: Entry, random: Random, lastWord: boole
     return "discard";
   const isBad =
     message?.decision === undefined && ["poison", "deadly", "stubborn"].includes(message?.body.nature ?? "");
-  if (!isBad) return random.chance(0.15) ? "discard" : "retry";
+  if (!isBad) return random.chance(mayHaveArrived(row) ? 0.5 : 0.15) ? "discard" : "retry";
   return !lastWord && random.chance(0.2) ? "retry" : random.pick(["repair", "discard"] as const);
 }
 
@@ -203,6 +203,22 @@ const repairedAmount = ({ amount }: Body): number => amount + 1_000;
 export const repairOf = (body: Body): { readonly payload: string } => ({
   payload: JSON.stringify({ ...body, nature: "sound", amount: repairedAmount(body) }),
 });
+
+const mayHaveArrived = ({ destination, code, error }: QuarantineRow): boolean =>
+  destination !== undefined &&
+  (code === "destination-unclear" || code === "crashed" || error.includes("may have arrived"));
+
+/** Asks the destination about an effect, and records its answer. */
+async function settle(world: World, { schema, row, effect }: Entry): Promise<void> {
+  const { journal } = world;
+  const name = effectName(effect!);
+  const arrived = journal.calls.some((call) => call.arrived && effectName(call.effect) === name);
+  journal.note(`operator: ${name} has ${arrived ? "arrived" : "not arrived"}`, effect!.of);
+  // A check may look between the commit and its answer.
+  if (arrived) journal.settledEffects.add(name);
+  await world.admin(schema).settle(row.id, { arrived }, decider);
+  if (!arrived && !journal.resentAt.has(name)) journal.discardedEffects.add(name);
+}
 
 async function carryOut(world: World, entry: Entry, kind: Choice): Promise<void> {
   const { schema, row, message, effect, isRepair } = entry;
@@ -219,7 +235,9 @@ async function carryOut(world: World, entry: Entry, kind: Choice): Promise<void>
     message!.repairedIn ??= schema;
     return;
   }
-  await admin.decide(kind, row.id, answering);
+  if (kind === "discard" && mayHaveArrived(row) && Object.hasOwn(admin, "settle"))
+    return settle(world, entry);
+  await admin.decide(kind, row.id, kind === "discard" ? decider : answering);
   if (kind !== "discard") return;
   // Without ids, a copy of a repaired message gets an entry of its own. The repair stays applied.
   if (world.setup.protect !== "ids" && message?.decision?.kind === "repair" && !isRepair) return;

@@ -24,6 +24,9 @@ declare
   failed_at timestamptz;
   due timestamptz[];
   failed record;
+  -- The relay's terms for the destination. They come as settings, because the previous release calls this with the same arguments.
+  its_window constant bigint := nullif(current_setting('transactional_inbox.window_ms', true), '');
+  its_forms constant text := nullif(current_setting('transactional_inbox.key_forms', true), '');
   ending record;
 begin
   -- Each lease once, or the next statement would compare each slot with each verdict.
@@ -72,9 +75,9 @@ begin
         returning w.position, w.digest, w.tenant, w.producer, w.message_id
       )
       insert into inbox.attempt
-        (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms)
+        (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms, window_ms, key_forms)
       select r.position, r.digest, queue_name, v.outcome, r.tenant, r.producer, r.message_id, v.code, v.error, v.status,
-             v.result, v.took_ms
+             v.result, v.took_ms, its_window, its_forms
         -- An inner join in effect. But a full join is never a nested loop, which would compare each row with each verdict.
         from removed r full join verdicts v on v.position = r.position
        where num_nulls(r.position, v.position) = 0
@@ -114,9 +117,9 @@ begin
              array_agg(shapes[k.n]) filter (where k.state = 'quarantined') as shapes
         into failed from kept k;
       insert into inbox.attempt
-        (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms)
+        (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms, window_ms, key_forms)
       select w.position, w.digest, queue_name, v.outcome, w.tenant, w.producer, w.message_id, v.code, v.error, v.status,
-             v.result, v.took_ms
+             v.result, v.took_ms, its_window, its_forms
         from unnest(positions, outcomes, codes, errors, statuses, results, took) with ordinality
           as v (position, outcome, code, error, status, result, took_ms, n)
        cross join lateral (select w.* from inbox.waiting w where w.position = v.position offset 0) w

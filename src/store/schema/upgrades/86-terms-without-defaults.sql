@@ -1,0 +1,2 @@
+-- Citus refuses such defaults in an insert that reads a table. The function settle reads the settings instead.
+alter table inbox.attempt alter column window_ms drop default, alter column key_forms drop default;
