@@ -28,7 +28,7 @@ import type { ShownBody } from "./show-entry.ts";
 import { transaction } from "../store/connection.ts";
 import type { EffectHistoryOutcome } from "../store/history/destination-history.ts";
 import { resendWaits } from "../store/history/resend-effects.ts";
-import type { SentKey } from "../relay/key-forms.ts";
+import type { SentKey } from "../message/key-forms.ts";
 import { idempotencyKeysOf } from "./idempotency-keys.ts";
 import { storedIdentity } from "./stored-identity.ts";
 

@@ -1,6 +1,6 @@
 import { identityDigest } from "../message/identity.ts";
-import { sentKeys, type SentKey } from "../relay/key-forms.ts";
-import { digestId } from "../relay/wire-id.ts";
+import { sentKeys, type SentKey } from "../message/key-forms.ts";
+import { digestId } from "../message/wire-id.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { convertedEffectMode } from "../store/converted-effect.ts";
 import { familyDigest } from "../store/effects/shared-ids.ts";

@@ -1,7 +1,7 @@
 // The one flow by which the command, the console and the admin API settle an effect that may have arrived.
 import { InboxError, invalidOption, unlessThrown } from "../errors.ts";
 import { printedCommand } from "../message/printed-command.ts";
-import { maxResultBytes } from "../relay/kept-result.ts";
+import { maxResultBytes } from "../store/effects/result-messages.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { alreadyDecided, entryMissing } from "../store/quarantine/decide.ts";
 import type { Decider } from "../store/quarantine/decision.ts";

@@ -1,7 +1,7 @@
 import { anObjectWith, anyOf, aWholeNumber, type OptionRules } from "../util/options/option-rules.ts";
 import { retryRules } from "../queue/retry.ts";
 import type { DeliveryOptions } from "./destination.ts";
-import { sendsKeyAs } from "./key-forms.ts";
+import { sendsKeyAs } from "../message/key-forms.ts";
 import { aRateLimit } from "./rate-limit.ts";
 import { endlessWindowMs } from "./repeat-window.ts";
 

@@ -18,7 +18,7 @@ import type { DestinationHealth } from "./destination-health.ts";
 import { sharedCalls, type DestinationSettings } from "./destination-settings.ts";
 import { EffectTaker } from "./effect-taker.ts";
 import { EffectsInHand } from "./effects-in-hand.ts";
-import { keyFormsOf } from "./key-forms.ts";
+import { keyFormsOf } from "../message/key-forms.ts";
 import { PauseMemory } from "./pause-memory.ts";
 import { firstPauseMs, Pause } from "./pause.ts";
 import { RateLimiter } from "./rate-limiter.ts";

@@ -1,11 +1,8 @@
 // Turns the answer of a destination into the result that its `resultRoute` gets.
 import { unlessThrown } from "../errors.ts";
-import type { KeptResult } from "../store/effects/result-messages.ts";
+import { maxResultBytes, type KeptResult } from "../store/effects/result-messages.ts";
 import type { Sent } from "./answer.ts";
 import { hasRequest, readBody, resultText, statusOf } from "./client-response.ts";
-
-/** A relay holds the results of up to 1,000 effects, and writes them in one transaction. */
-export const maxResultBytes: number = 256 * 1024;
 
 /** Names the number of bytes that a destination must read of a response, in its context. Missing: the usual beginning is enough. */
 export const resultBytes: unique symbol = Symbol.for("transactional-inbox.result-bytes") as never;

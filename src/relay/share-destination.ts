@@ -2,7 +2,7 @@ import { addsHeaders } from "../message/credential-headers.ts";
 import { Permits } from "../util/permits.ts";
 import { destinationSettings, sharedCalls, type MaybeShared } from "./destination-settings.ts";
 import type { DeliverFunction, DeliveryContext, Destination } from "./destination.ts";
-import { keyFormsOf, sendsKeyAs } from "./key-forms.ts";
+import { keyFormsOf, sendsKeyAs } from "../message/key-forms.ts";
 
 /** One destination for the relays of all schemas: it is opened once, and their calls count together for its `concurrency`. */
 export interface SharedDestination {

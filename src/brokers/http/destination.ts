@@ -25,7 +25,7 @@ import {
 import { withoutEcho } from "./without-echo.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationRules } from "../../relay/destination-rules.ts";
-import { sendsKeyAs } from "../../relay/key-forms.ts";
+import { sendsKeyAs } from "../../message/key-forms.ts";
 import {
   aFlag,
   aFunction,

@@ -3,7 +3,7 @@ import { invalidOption } from "../../errors.ts";
 import { showValue } from "../../util/show-value.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { binaryEvent, encodedAttribute, percentEncoded } from "../../relay/cloud-event.ts";
-import { idempotencyHeader, webhookId } from "../../relay/wire-id.ts";
+import { idempotencyHeader, webhookId } from "../../message/wire-id.ts";
 import { sharedKeyOf } from "../../message/senders/standard-webhooks.ts";
 
 /** Headers that belong to a connection, or that Node.js sets itself. */

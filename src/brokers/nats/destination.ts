@@ -5,13 +5,13 @@ import { brokerEvent, encodedAttribute, percentEncoded, type PlainOption } from 
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { overLimit, sendFitting } from "../../relay/fit-trace.ts";
-import { digestId } from "../../relay/wire-id.ts";
+import { digestId } from "../../message/wire-id.ts";
 import type { NatsClosable, NatsHeaders, NatsPublishClient, NatsPublished } from "./jetstream.ts";
 import { aNatsName } from "./nats-options.ts";
 import { ownConnection } from "./own-connection.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
-import { sendsKeyAs } from "../../relay/key-forms.ts";
+import { sendsKeyAs } from "../../message/key-forms.ts";
 import { aFlag, anything, checkOptions, mustBe, required } from "../../util/options/option-rules.ts";
 
 export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeaders>

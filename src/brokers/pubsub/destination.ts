@@ -1,7 +1,7 @@
 import { again, isSent, refused, sent, type Answer } from "../../relay/answer.ts";
 import type { PlainOption } from "../../relay/cloud-event.ts";
 import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
-import { sendsKeyAs } from "../../relay/key-forms.ts";
+import { sendsKeyAs } from "../../message/key-forms.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { fitTrace } from "../../relay/fit-trace.ts";

@@ -3,7 +3,7 @@ import { InboxError } from "../../errors.ts";
 import { showValue } from "../../util/show-value.ts";
 import { brokerEvent, encodedAttribute, type PlainOption } from "../../relay/cloud-event.ts";
 import type { Effect } from "../../relay/effect.ts";
-import { digestId } from "../../relay/wire-id.ts";
+import { digestId } from "../../message/wire-id.ts";
 
 /** The attribute that holds the id of an effect. */
 const idAttribute = "id";

@@ -12,7 +12,7 @@ import { wireProperties, type RabbitmqProperties } from "./properties.ts";
 import { Publisher } from "./publisher.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
-import { sendsKeyAs } from "../../relay/key-forms.ts";
+import { sendsKeyAs } from "../../message/key-forms.ts";
 import { aFlag, aListOfTexts, anything, checkOptions, mustBe } from "../../util/options/option-rules.ts";
 
 type Target = string | ((effect: Effect) => string);

@@ -3,7 +3,7 @@ import { showValue } from "../../util/show-value.ts";
 import { isLongerThan } from "../../message/text-rules.ts";
 import { binaryEvent, type PlainOption, type SourceOption } from "../../relay/cloud-event.ts";
 import type { Effect } from "../../relay/effect.ts";
-import { messageId } from "../../relay/wire-id.ts";
+import { messageId } from "../../message/wire-id.ts";
 import type { WireProperties } from "./properties.ts";
 
 /** The part of a message that the destination's options decide. */

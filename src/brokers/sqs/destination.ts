@@ -11,7 +11,7 @@ import { sqsEntry, type SizedEntry } from "./sqs-entry.ts";
 import { checkQueue } from "./sqs-options.ts";
 import { tuned } from "../../util/tuning.ts";
 import { destinationRules, repeatableAnyTime } from "../../relay/destination-rules.ts";
-import { sendsKeyAs } from "../../relay/key-forms.ts";
+import { sendsKeyAs } from "../../message/key-forms.ts";
 import { aFlag, anything, checkOptions } from "../../util/options/option-rules.ts";
 
 export interface SqsDestinationOptions extends PlainOption, DeliveryOptions {

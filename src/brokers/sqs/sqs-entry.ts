@@ -4,7 +4,7 @@ import { showValue } from "../../util/show-value.ts";
 import { decodeUtf8 } from "../../message/utf8.ts";
 import { brokerEvent, encodedAttribute, percentEncoded, type PlainOption } from "../../relay/cloud-event.ts";
 import type { Effect } from "../../relay/effect.ts";
-import { digestId } from "../../relay/wire-id.ts";
+import { digestId } from "../../message/wire-id.ts";
 
 type MessageAttributes = Readonly<
   Record<string, { readonly DataType: "String"; readonly StringValue: string }>

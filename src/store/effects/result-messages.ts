@@ -10,6 +10,9 @@ import { destinationQueue } from "../queue/queue-name.ts";
 import { encryptsSql } from "../queue/route-names.ts";
 import { hasResultRoute } from "./result-routes.ts";
 
+/** A relay holds the results of up to 1,000 effects, and writes them in one transaction. */
+export const maxResultBytes: number = 256 * 1024;
+
 /** What the message about a sent effect says of its result. */
 export interface KeptResult {
   /** `result`: the result itself. `resultText`: a response that is not JSON. `resultError`: why the result is missing. */

@@ -1,10 +1,13 @@
-import type { Effect } from "./effect.ts";
-
-/** What an idempotency key is made from. */
-export type KeyParts = Pick<Effect, "id" | "tenant" | "digest" | "sharesId">;
+/** The parts of an effect from which its idempotency key is made. */
+export interface KeyParts {
+  readonly id: string;
+  readonly tenant: string;
+  readonly digest: string;
+  readonly sharesId?: boolean | undefined;
+}
 
 /** Stands for an effect where its id does not fit. The same on every attempt, and different for every effect. */
-export const digestId = ({ digest }: Pick<Effect, "digest">): string => `sha256-${digest}`;
+export const digestId = ({ digest }: Pick<KeyParts, "digest">): string => `sha256-${digest}`;
 
 /**
  * The id by which the other side recognizes an effect: its own id if that fits, and its digest otherwise. Two tenants may use the
