@@ -1,5 +1,6 @@
 // Two payouts get no clear answer. The provider has only one of them, and the operator records that.
 import { setTimeout as sleep } from "node:timers/promises";
+import * as product from "transactional-inbox";
 import { sql, type ConsumerDefinition } from "transactional-inbox";
 import { outages, type Event } from "../lists/entry.ts";
 import { moduleFor } from "./commands.ts";
@@ -18,6 +19,8 @@ const answers: Readonly<Record<string, readonly string[]>> = {
 export const payoutsOf = (): Required<Pick<ConsumerDefinition, "routes" | "destinations">> => ({
   routes: {
     "payout-settled": {
+      // Earlier releases lack this export, and never play the event.
+      validate: (Reflect.get(product, "effectResult") as typeof product.effectResult)(),
       handler(message) {
         const { id, outcome, result } = message.json() as {
           id: string;
