@@ -301,6 +301,9 @@ defineConsumer({
     // @ts-expect-error -- there is no such route
     email: { failureRoute: "fialed", deliver: () => sent() },
     // @ts-expect-error -- there is no such route
+    bank: { resultRoute: "setled", deliver: () => sent() },
+    former: { resultRoute: false, deliver: () => sent() },
+    // @ts-expect-error -- there is no such route
     crm: { failureRoute: "fialed", via: () => httpDestination({ url: "http://localhost" }) },
   },
 });

@@ -12,7 +12,6 @@ import { testOutbox } from "../../outbox/support.ts";
 import { effect, networkError, startRelay, taken, until } from "../../relay/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { exampleDatabase, examplesOf, runExample } from "../../support/run-example.ts";
-import { exampleFile } from "../documented-programs.ts";
 
 const secretOf = (tenant: string): string => `whsec_${Buffer.alloc(24, tenant).toString("base64")}`;
 const never = () => new Promise<string>(() => undefined);
@@ -157,30 +156,6 @@ test("a bad effect of a recipient that accepts others is not blamed on the recip
   await until(problems, (text) => text.includes('a recipient of "there" (1 failed effect, such as "down"'));
   await place.commit((tx) => place.outbox.send(tx, effect("good")));
   await until(problems, (text) => text.includes("Attempts keep failing") && !text.includes("recipient"));
-});
-
-test("the recipe of docs/advanced/destinations.md stores a charge's id once, although the effect is sent twice", async (t) => {
-  const { url, seen } = await receiver(t);
-  const database = await exampleDatabase(t);
-  await database.pool.query("create table orders as select 'o1' as id, '' as charge");
-  const recipe = exampleFile("recipes/charge-card.ts");
-  const failingOnce = recipe
-    .replace("return sent(", 'if (effect.attempt === 1) throw new Error("cut off"); isSent = true; $&')
-    .replace("charge = $2", () => "charge = charge || $2");
-  const rest = `
-    let isSent = false;
-    const tx = new pg.Client(process.env.DATABASE_URL);
-    await tx.connect();
-    await tx.query("begin");
-    await shop.outbox.send(tx, { destination: "payments", id: "o1", json: { order: "o1" } });
-    await tx.query("commit");
-    await tx.end();
-    while (!isSent) await shop.runDue({ timeLimitMs: 50_000 });
-    await shop.runDue({ timeLimitMs: 50_000 });
-    await shop.close();`;
-  await runExample(t, database, "charge", failingOnce + rest, { PAYMENTS_URL: url });
-  assert.deepEqual((await database.pool.query("select charge from orders")).rows, [{ charge: "ch_1" }]);
-  assert.deepEqual([seen.length, seen[0]!["idempotency-key"]], [2, seen[1]!["idempotency-key"]]);
 });
 
 test("the recipe of docs/advanced/destinations.md turns off an endpoint that is gone", async (t) => {

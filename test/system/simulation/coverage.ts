@@ -80,6 +80,7 @@ const rarePromises: Partial<Record<PromiseName, Trial>> = {
   "an outage does not fill the quarantine": { step: "outage" },
   "an effect that may have arrived is not repaired": { step: "repair-effect" },
   "a reminder waits for the stored messages of its key": { step: "remind" },
+  "each effect has one result": { step: "remind" },
   "each effect that ends unsent is reported once": {
     step: "destination",
     fits: (setup) => setup.ownRoutes === true,

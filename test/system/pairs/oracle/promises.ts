@@ -13,6 +13,7 @@ export type PromiseName =
   | "a reminder runs once, when it is due"
   | "a reminder waits for earlier letters"
   | "each unsent effect is reported once"
+  | "each effect has one result"
   | "the history has each ended effect once"
   | "a resend sends the same again"
   | "work on a key does not overlap"

@@ -1,10 +1,12 @@
-// The service sends reminders to one of its own routes, and has a route for the texts that end unsent.
+// The service sends reminders to one of its own routes, and has routes for the texts that end unsent and for the fates of payouts.
 import { setTimeout as sleep } from "node:timers/promises";
+import * as product from "transactional-inbox";
 import {
   refused,
   sent,
   sql,
   type ConsumerDefinition,
+  type EffectFate,
   type EndedEffect,
   type Message,
 } from "transactional-inbox";
@@ -17,6 +19,10 @@ import { requestElsewhere } from "./wrong-mails.ts";
 
 const delayMs = 700;
 const texts = ["sent", "refused", "expired"] as const;
+
+/** 0.13.0 has no result routes. */
+const effectResult = Reflect.get(product, "effectResult") as typeof product.effectResult | undefined;
+const payouts = effectResult === undefined ? [] : ["paid", "withdrawn"];
 
 /** The payload of a reminder. It is due at `notBefore`, if that is set. */
 interface Reminder {
@@ -35,8 +41,19 @@ export const ownRoutesOf = (world: World): Required<Pick<ConsumerDefinition, "ro
         return sql`insert into public.followed (id) values (${`${id} is ${outcome}`})`;
       },
     },
+    ...(effectResult && {
+      settled: {
+        validate: effectResult(),
+        handler({ data }) {
+          const fate = data as EffectFate<{ readonly transfer: string }>;
+          const end = fate.outcome === "sent" ? fate.result.transfer : fate.outcome;
+          return sql`insert into public.followed (id) values (${`payout ${fate.id}: ${end}`})`;
+        },
+      },
+    }),
   },
   destinations: {
+    ...(effectResult && { payouts: { resultRoute: "settled", deliver: () => sent({ transfer: "tr_1" }) } }),
     remind: { route: "remind" },
     texts: {
       failureRoute: "unsent",
@@ -74,7 +91,7 @@ async function remind(world: World, message: Message): Promise<unknown> {
   return sql`insert into public.followed (id) values (${message.id})`;
 }
 
-/** While the other event still holds letters back, another program requests a reminder for each new key, and three texts. */
+/** While the other event still holds letters back, another program requests a reminder for each new key, three texts and two payouts. */
 async function request(world: World): Promise<void> {
   const { journal } = world;
   const notBefore = new Date(Date.now() + delayMs);
@@ -94,6 +111,13 @@ async function request(world: World): Promise<void> {
     world,
     [
       ...reminders,
+      ...payouts.map((id) => ({
+        destination: "payouts",
+        id,
+        tenant,
+        json: {},
+        isCancelled: id === "withdrawn",
+      })),
       ...texts.map((id) => ({
         destination: "texts",
         id,
@@ -122,6 +146,12 @@ async function check(world: World): Promise<void> {
   const reported = rows.flatMap(({ id }) => (id.includes(" is ") ? id : [])).sort();
   if (reported.join() !== owed)
     oracle.fail("each unsent effect is reported once", `expected: ${owed}; reported: ${reported.join()}`);
+  const fates = rows
+    .flatMap(({ id }) => (id.startsWith("payout ") ? id : []))
+    .sort()
+    .join();
+  if (payouts.length > 0 && fates !== "payout paid: tr_1,payout withdrawn: cancelled")
+    oracle.fail("each effect has one result", `reported: ${fates}`);
 }
 
 export const ownRoutes: Event = {

@@ -7,7 +7,7 @@ import type { World } from "./world.ts";
 /** Another program requests effects in the last schema, as the service's producer. */
 export async function requestElsewhere(
   world: World,
-  effects: readonly EffectInput[],
+  effects: readonly (EffectInput & { readonly isCancelled?: boolean })[],
   parts?: Partial<ConsumerDefinition>,
 ): Promise<void> {
   const schema = world.schemas.at(-1)!;
@@ -28,7 +28,12 @@ export async function requestElsewhere(
   const tx = (await pool.connect()).on("error", () => undefined);
   try {
     await tx.query("begin");
-    await outbox.sendAll(tx, effects);
+    await outbox.sendAll(
+      tx,
+      effects.map(({ isCancelled: _, ...effect }) => effect),
+    );
+    for (const { destination, id, tenant, isCancelled } of effects)
+      if (isCancelled) await outbox.cancel(tx, { destination, id, tenant });
     await tx.query("commit");
   } finally {
     tx.release();

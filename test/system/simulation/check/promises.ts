@@ -51,6 +51,7 @@ export const promises = [
   "a reminder runs once, when it is due",
   "a reminder waits for the stored messages of its key",
   "each effect that ends unsent is reported once",
+  "each effect has one result",
   "a destination's history has each ended effect once, with its outcome",
   "a resend sends the same again, in each key's order",
   // Operators

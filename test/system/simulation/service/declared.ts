@@ -6,7 +6,7 @@ import { consumer as name, routeName, timing, type Start } from "../protocol.ts"
 import type { Way } from "../setup.ts";
 import { encryptionOf, handlerOf, historyOf, schemasOf, type Application } from "./application.ts";
 import { destinationsOf } from "./destinations.ts";
-import { ownRoutesOf } from "./own-routes.ts";
+import { ownDestinationsOf, ownRoutesOf } from "./own-routes.ts";
 import { report } from "./report.ts";
 import { schedule } from "./scheduled.ts";
 import { queueFormatOf, watched, type SourceOf } from "./sources.ts";
@@ -80,7 +80,7 @@ function definitionOf(materials: Materials): ConsumerDefinition {
     destinations: {
       ...Object.fromEntries(destinations),
       ...(setup.deadLetters === true && { dead: () => product.core.sent() }),
-      ...(setup.ownRoutes === true && { remind: { route: "remind" } }),
+      ...(setup.ownRoutes === true && ownDestinationsOf(product)),
     },
   } as ConsumerDefinition;
 }

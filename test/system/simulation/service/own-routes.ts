@@ -1,5 +1,5 @@
-// The routes that the service's destinations name: one for reminders, and one for effects that end unsent.
-import type { ConsumerDefinition, EndedEffect, Message } from "transactional-inbox";
+// The routes that the service's destinations name: for reminders, for effects that end unsent, and for the fates of payouts.
+import type { ConsumerDefinition, EffectFate, EndedEffect, Message } from "transactional-inbox";
 import { now, schemaOf } from "../protocol.ts";
 import type { Application } from "./application.ts";
 
@@ -24,8 +24,21 @@ export function ownRoutesOf({
   });
   return {
     remind: routeFor(({ id }) => id),
+    settled: {
+      ...routeFor((message) => {
+        const fate = message.json() as EffectFate<{ readonly of: string }>;
+        return `${fate.id} is ${fate.outcome === "sent" ? `paid as ${fate.result.of}` : fate.outcome}`;
+      }),
+      validate: core.effectResult(),
+    },
     unsent: routeFor((message) =>
       endName({ ...(message.json() as EndedEffect), producer: message.producer.replace(/^.*?@/, "") }),
     ),
   };
 }
+
+/** The destinations that need these routes. */
+export const ownDestinationsOf = ({ core }: Application["product"]): ConsumerDefinition["destinations"] => ({
+  remind: { route: "remind" },
+  payouts: { resultRoute: "settled", deliver: ({ id }) => core.sent({ of: id }) },
+});

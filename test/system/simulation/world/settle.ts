@@ -73,7 +73,10 @@ async function checkWebhookRows(world: World): Promise<void> {
 /** Finds anything that still waits, and anything that the product reports. */
 export async function leftOver(world: World): Promise<Missing> {
   // Each of these destinations can add a message, so the consumer comes last.
-  const destinations = [...destinationNames, ...(world.setup.ownRoutes === true ? ["remind"] : [])];
+  const destinations = [
+    ...destinationNames,
+    ...(world.setup.ownRoutes === true ? ["remind", "payouts"] : []),
+  ];
   for (const queue of [...destinations.map((destination) => ({ destination })), { consumer }]) {
     const rows = await waitingRows(world, queue);
     const row = rows.find(({ dueAt }) => (dueAt?.getTime() ?? 0) < world.clock.now() + 3_600_000);
