@@ -105,7 +105,7 @@ export async function decide(world: World, random: Random, lastWord: boolean): P
   return entries;
 }
 
-function noteDecision({ journal }: World, { row, effect, message }: Entry, kind: Choice): void {
+export function noteDecision({ journal }: World, { row, effect, message }: Entry, kind: Choice): void {
   const name = effect ? effectName(effect) : `${message!.role} ${message!.body.id}`;
   journal.note(`operator: ${kind} ${name}`, effect?.of ?? message!.body.id);
   if (message === undefined) {
@@ -209,7 +209,7 @@ const mayHaveArrived = ({ destination, code, error }: QuarantineRow): boolean =>
   (code === "destination-unclear" || code === "crashed" || error.includes("may have arrived"));
 
 /** Asks the destination about an effect, and records its answer. */
-async function settle(world: World, { schema, row, effect }: Entry): Promise<void> {
+export async function settleEffect(world: World, { schema, row, effect }: Entry): Promise<void> {
   const { journal } = world;
   const name = effectName(effect!);
   const arrived = journal.calls.some((call) => call.arrived && effectName(call.effect) === name);
@@ -236,7 +236,7 @@ async function carryOut(world: World, entry: Entry, kind: Choice): Promise<void>
     return;
   }
   if (kind === "discard" && mayHaveArrived(row) && Object.hasOwn(admin, "settle"))
-    return settle(world, entry);
+    return settleEffect(world, entry);
   await admin.decide(kind, row.id, kind === "discard" ? decider : answering);
   if (kind !== "discard") return;
   // Without ids, a copy of a repaired message gets an entry of its own. The repair stays applied.

@@ -5,7 +5,7 @@ import { lostBeforeOutage } from "../check/excuses.ts";
 import { destinationNames, type DestinationName, type EffectBody } from "../protocol.ts";
 import { requestMany } from "./application.ts";
 import type { Call } from "./journal.ts";
-import { decider, openEntries, refusalOf, type Entry } from "./operator.ts";
+import { decider, noteDecision, openEntries, refusalOf, settleEffect, type Entry } from "./operator.ts";
 import { settle, waitingRows } from "./settle.ts";
 import type { World } from "./world.ts";
 
@@ -59,7 +59,7 @@ export async function longRetryAfter(world: World, random: Random): Promise<stri
   return `${destination} asks for an hour`;
 }
 
-/** A destination carries an effect out, and answers 500 until the effect is in quarantine. An operator then tries to change its payload. */
+/** A destination carries an effect out, and answers 500 until the effect is in quarantine. An operator then tries to change its payload, and settles it. */
 export async function repairArrived(world: World, random: Random): Promise<string | undefined> {
   if (!world.upgraded) return undefined;
   const name = await calmDestination(world, random);
@@ -77,7 +77,8 @@ export async function repairArrived(world: World, random: Random): Promise<strin
   );
   world.destinations.become(name, "well");
   if (callsOf(world, effects).length === 0) return undefined;
-  const { schema, row, effect } = (await entryOf())!;
+  const entry = (await entryOf())!;
+  const { schema, row, effect } = entry;
   const payload = JSON.stringify({ ...effect, isReplacement: true });
   const refusal = await refusalOf(world, world.admin(schema).repair(row.id, { payload }, decider));
   world.journal.expect(
@@ -86,6 +87,8 @@ export async function repairArrived(world: World, random: Random): Promise<strin
     refusal?.message ?? "it was",
     effect!.of,
   );
+  noteDecision(world, entry, "discard");
+  await settleEffect(world, entry);
   return effect!.of;
 }
 
