@@ -9,7 +9,6 @@ set enable_seqscan = off
 set enable_bitmapscan = off
 as $$
 declare
-  asked_at constant timestamptz := clock_timestamp();
   w record;
   attempt record;
   decided_at timestamptz := '-infinity';
@@ -25,9 +24,7 @@ begin
              where a.digest = w.digest and (w.source <> '(resend)' or a.position = effect)
                and inbox.is_unclear(a.outcome, a.code, a.result) offset 0) u
      where u.at >= decided_at order by u.at limit 1;
-    if not found then
-      return null;
-    end if;
+    -- Without such an attempt, all that follows is null.
     ends_at := attempt.at + case when attempt.is_over then 0 when attempt.predates_window then coalesce(former_ms, window_ms)
                                  else window_ms end * interval '1 millisecond';
     select min(q.at) into decided_at
@@ -35,6 +32,6 @@ begin
      where q.at > ends_at and (former_ms is null or (select d.subject -> 'notArrived' = 'true' from inbox.decision d where d.id = q.decision_id));
     exit when decided_at is null;
   end loop;
-  return extract(epoch from ends_at - asked_at) * 1000;
+  return extract(epoch from ends_at - clock_timestamp()) * 1000;
 end
 $$;
