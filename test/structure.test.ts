@@ -43,7 +43,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
     "observe",
   ],
   brokers: ["webhooks", "relay", "inbox", "message", "observe"],
-  operate: ["brokers", "relay", "inbox", "outbox", "store", "message", "observe"],
+  operate: ["brokers", "inbox", "outbox", "store", "message", "observe"],
   console: [
     "consumer",
     "operate",
