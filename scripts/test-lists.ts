@@ -70,6 +70,7 @@ export const eachPush: Readonly<Record<"guards" | "wider", readonly string[]>> =
     "consumer/route-destinations.",
     "consumer/failure-routes.",
     "examples/dunning.",
+    "examples/marketplace.",
     // Each form of the console, in Chromium.
     "console/forms.",
     // The second Kafka client, and the usual setup of each other broker.
