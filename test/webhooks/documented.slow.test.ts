@@ -23,12 +23,15 @@ test("the lines that docs/http.md gives for each server are those the tests run"
 test("the guides name every scheme, and every code that a caller may be told", () => {
   for (const name of Object.keys(schemes)) assert.ok(document.includes(`\`${name}\``), name);
   for (const status of [400, 401, 405, 408, 409, 413, 415, 422, 500, 503]) {
-    assert.ok(read("sources/webhooks.md").includes(String(status)), String(status));
+    assert.ok(
+      (read("sources/webhooks.md") + read("advanced/idempotent-api.md")).includes(String(status)),
+      String(status),
+    );
   }
 });
 
 const [stripe = "", ownCheck = ""] = examplesOf("docs/http.md");
-const keyed = examplesOf("docs/sources/webhooks.md").find((text) => text.includes("api_user"))!;
+const keyed = examplesOf("docs/advanced/idempotent-api.md")[0]!;
 
 test("the first program of docs/http.md marks a paid invoice once, and no invoice whose payment failed", async (t) => {
   const database = await exampleDatabase(t);
@@ -85,7 +88,7 @@ test("a route with the vendor's check of docs/http.md takes what that check lets
   assert.equal(await runExample(t, database, "http", ownCheck + rest, env), "204\n401\n");
 });
 
-test("the API of docs/sources/webhooks.md makes one payment for one key, and asks who is calling", async (t) => {
+test("the API of docs/advanced/idempotent-api.md makes one payment for one key, and asks who is calling", async (t) => {
   const database = await exampleDatabase(t);
   await database.pool.query("create table payment (id serial primary key, amount int not null)");
   await database.pool.query("create table api_user (id text, organisation text, token text)");
