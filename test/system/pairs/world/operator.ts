@@ -1,6 +1,7 @@
 // Whoever is on call. They know only what the commands and the doctor tell them.
 import { setTimeout as sleep } from "node:timers/promises";
 import { createAdmin, doctor, type Consumer, type Finding, type Route } from "transactional-inbox";
+import { isAtLeast } from "../../../releases/releases.ts";
 import { isOfTheStage } from "../oracle/exceptions.ts";
 import { moduleFor, runCommand, type Ended } from "./commands.ts";
 import type { Correction } from "./corrections.ts";
@@ -187,6 +188,8 @@ export class Operator {
         .filter(({ consumer }) => (consumer ?? world.release.name).startsWith(name))
         .map(({ id }) => id);
       const options = ["--why", "mended", "--module", moduleFor(world, "consumerFor", name), ...inSchema];
+      // The receiver recognizes a copy at any time, so a late retry is safe.
+      if (isAtLeast(world.job.version, "0.14.0")) options.push("--not-arrived");
       if (ids.length > 0) await this.run("quarantine", "retry", ...ids, ...options);
     }
   }

@@ -20,7 +20,7 @@ export const payoutsOf = (): Required<Pick<ConsumerDefinition, "routes" | "desti
   routes: {
     "payout-settled": {
       // Earlier releases lack this export, and never play the event.
-      validate: (Reflect.get(product, "effectResult") as typeof product.effectResult)(),
+      validate: Reflect.get(product, "effectResult")(),
       handler(message) {
         const { id, outcome, result } = message.json() as {
           id: string;
