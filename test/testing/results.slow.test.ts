@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import pg from "pg";
 import { z } from "zod";
-import { again, defineConsumer, effectResult, sent, sql } from "../../src/index.ts";
+import { again, createAdmin, defineConsumer, effectResult, sent, sql } from "../../src/index.ts";
 import { createTestKit } from "../../src/testing.ts";
 import { keepLog } from "../support/log.ts";
 import { testUrl } from "../support/postgres.ts";
@@ -52,4 +52,22 @@ test("drain and advance bring each effect's fate to its route, also after a rese
     assert.deepEqual(await fates(), ["late: expired", "paid: po_1", "withdrawn: cancelled"]);
     await kit.reset();
   }
+});
+
+test("a refused connection in deliver does not prove that the provider has not paid", async (t) => {
+  const kit = await createTestKit({
+    url: await testUrl(),
+    prepare: (db) => db.query("create table fate (text text)"),
+  });
+  t.after(kit.close);
+  const error = Object.assign(new Error("the client's second try"), { code: "ECONNREFUSED" });
+  const money = await kit.use(declared.with({ destinations: { provider: () => Promise.reject(error) } }));
+  await money.route("payouts").process({ producer: "web", id: "paid", json: {} });
+  await kit.advance("20m", { relay: money });
+  assert.deepEqual((await kit.pool.query("select text from fate")).rows, []);
+  const entries = await createAdmin({ store: await money.store() }).listQuarantine();
+  assert.deepEqual(
+    entries.map(({ code }) => code),
+    ["destination-unclear"],
+  );
 });

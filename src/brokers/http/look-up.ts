@@ -7,7 +7,7 @@ import { WatchedQuery } from "../../message/watched-query.ts";
 import { showValue } from "../../util/show-value.ts";
 import { isAgain, isAnswer, refused, type Answer } from "../../relay/answer.ts";
 import { namedByTenant, type Effect } from "../../relay/effect.ts";
-import { answerOfError } from "../../relay/failure.ts";
+import { answerOfError, ofLastRequest } from "../../relay/failure.ts";
 import { isThenable } from "../../util/is-thenable.ts";
 import { race } from "../../util/within.ts";
 
@@ -44,7 +44,9 @@ export async function lookUp<Found>(
 function failed(error: unknown): Answer {
   if (error instanceof InboxError && !error.retryable) return refused(error);
   const answer = answerOfError(error);
-  return isAgain(answer) ? { ...answer, ambiguous: false } : answer;
+  return isAgain(answer)
+    ? Object.assign({ ...answer, ambiguous: false }, { [ofLastRequest]: false })
+    : answer;
 }
 
 /**
