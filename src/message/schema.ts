@@ -82,9 +82,11 @@ function withoutValue(message: string, value: unknown): string {
 
 function readIssue(issue: StandardSchemaV1.Issue, input: unknown): Issue {
   const keys = (issue.path ?? []).slice(0, 32).map((part) => (typeof part === "object" ? part.key : part));
+  // Valibot quotes a value as its pipe has changed it, and gives that as `input`.
+  const values = [keys.map(String).reduce(property, input), property(issue, "input")];
   return {
     path: keys.map((key) => (typeof key === "number" ? key : shortened(String(key)))),
-    message: shortened(withoutValue(issue.message, keys.map(String).reduce(property, input))),
+    message: shortened(values.reduce<string>((text, value) => withoutValue(text, value), issue.message)),
   };
 }
 

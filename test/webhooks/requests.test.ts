@@ -123,6 +123,15 @@ for (const [name, route] of Object.entries({
     assert.equal(await status("1", { type: "pay", cents: 5, to: [] }), 204);
   });
 
+test("an issue does not quote a value that the schema has changed before its check", async (t) => {
+  const issues = [{ message: 'Received "ann.secret@x"', path: ["to"], input: "ann.secret@x" }];
+  const validate = { "~standard": { version: 1, vendor: "test", validate: () => ({ issues }) } } as const;
+  const { send, logged } = await requests(t, { ...api(), validate });
+  const answer = await (await send("1", { to: "Ann.Secret@x" })).text();
+  assert.match(answer, /Received/);
+  assert.doesNotMatch(answer + logged.join(), /secret@x/i);
+});
+
 test("a request that is in quarantine gets 409, and after a retry the response that was committed", async (t) => {
   const { own, state, status, retryAll, runDue, admin } = await requests(t, api());
   state.trouble = () => quarantine("no");
@@ -155,6 +164,7 @@ test("a principal may leave out the producer, but not give an undefined one", as
   for (const [found, expected] of [
     [{ tenant: "a", producer: undefined }, 401],
     [{ tenant: 7, producer: null }, 401],
+    [{ tenant: "a", user_id: "ann" }, 401],
     [{ tenant: "" }, 401],
     [{ tenant: "a" }, 204],
     [{ tenant: "a" }, 204],
