@@ -37,7 +37,7 @@ export default defineConsumer({
   routes: {
     // The endpoint for Stripe Connect. Each event belongs to a seller.
     connect: {
-      webhook: stripe({
+      webhook: stripe<{ data: { object: { payment_intent?: string } } }>({
         secret: env.STRIPE_SECRET,
         livemode: true,
         tenantFrom: { path: "/account" },
