@@ -183,16 +183,16 @@ export async function quarantining(
     const bytes = pending && "payloadBytes" in pending ? pending.payloadBytes : entry.payload?.byteLength;
     const what = [key, type, bytes ?? 0, fingerprint.digest, fingerprint.mode];
     const why = [code, error, shape, errorShape(code, text).group, attempts, name.handlerVersion];
-    const [earlier] =
-      identity === undefined || code === "payload-conflict"
-        ? []
-        : await connection.rows<Earlier>(earlierSql, [identity.digest]);
+    const digest = code === "payload-conflict" ? undefined : identity?.digest;
+    // A worker deletes the copy and marks the id in one commit. In the other order, both reads could miss that commit.
+    const copies =
+      digest !== undefined && outcome === "known" && pending === undefined && !isCopy
+        ? await connection.rows(waitingCopySql, [digest, fingerprint.digest])
+        : [];
+    const [earlier] = digest === undefined ? [] : await connection.rows<Earlier>(earlierSql, [digest]);
     if (earlier?.applied === true) return "already-applied";
     // With an entry beside that copy, someone could discard a message that a worker then applies.
-    if (earlier !== undefined && outcome === "known" && pending === undefined && !isCopy) {
-      const copies = await connection.rows(waitingCopySql, [identity?.digest, fingerprint.digest]);
-      if (copies.length > 0) return "copy-waits";
-    }
+    if (copies.length > 0) return "copy-waits";
     const previous = entry.previous ?? earlier;
     const values = [position, consumer, ...who, ...what, ...why, previous?.id, previous?.failedAt];
     const [written] = await connection.rows<Written>(insertReasonSql, [...values, entry.deliveryFingerprint]);
