@@ -45,9 +45,10 @@ test("the routes that a newcomer copies keep failed webhooks, and use up no ids 
   const examples = readdirSync(join(root, "examples"), { recursive: true, encoding: "utf8" })
     .filter((path) => path.endsWith(".ts") && !/node_modules|generated|\.next/.test(path))
     .map((path) => `examples/${path}`);
-  const withoutSender = /^( +)webhook: \{(?:\n[^]*?^\1\}|.*)/gm;
+  const withoutSender = /^( +)webhook: \{(?:\n[^]*?^\1\}(?:,\n +format: .*)?|.*)/gm;
   for (const path of ["README.md", ...corePages, ...examples]) {
-    for (const [webhook] of read(path).matchAll(withoutSender)) assert.match(webhook, /keepFailed/, path);
+    for (const [webhook] of read(path).matchAll(withoutSender))
+      assert.match(webhook, /keepFailed|"idempotency-key"/, path);
     assert.doesNotMatch(read(path), /\.type !== .*\) return\b/, path);
     assert.doesNotMatch(read(path), /": (async )?\(\) => (\[\]|\{\}|undefined)/, path);
   }

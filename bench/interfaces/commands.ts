@@ -35,6 +35,28 @@ const replayNewest: Interface = {
   },
 };
 
+/** Moves one e-mail to quarantine, as after an attempt without an answer. */
+const doubtSql = `
+with effect as (
+  update inbox.waiting set state = 'quarantined', due_at = null, last_code = 'destination-unclear', last_error = 'There was no answer.'
+   where position = (select min(position) from inbox.waiting where queue = '>email' and state = 'scheduled')
+  returning position, digest, queue
+)
+insert into inbox.attempt (position, digest, queue, outcome) select *, 'ambiguous' from effect returning position`;
+
+const settleOne: Interface = {
+  name: "inbox quarantine settle --arrived",
+  once: true,
+  async run(side) {
+    const { position } = (await side.pool.query<{ position: string }>(doubtSql)).rows[0]!;
+    await side.pool.query("select inbox.quarantine_effects(array[$1::bigint], '{doubt}', '{doubt}')", [
+      position,
+    ]);
+    const { rows } = await side.pool.query<{ id: string }>("select max(id) as id from inbox.quarantine");
+    return changing(`quarantine settle ${rows[0]!.id} --arrived`).run(side);
+  },
+};
+
 /** Commands that leave the database as it is. */
 export const readingCommands: readonly Interface[] = [
   reading("--help", ""),
@@ -87,6 +109,7 @@ export const changingCommands: readonly Interface[] = [
   changing("history resend --destination warehouse --key cart-6", atMost),
   changing("quarantine retry 5"),
   changing("quarantine discard 6"),
+  settleOne,
   changing("quarantine repair 9 --payload order.json"),
   changing("quarantine purge --decided-before 1s"),
   changing("cancel --destination email --key cart-6", atMost),
