@@ -20,8 +20,16 @@ interface AboutEffect {
  */
 export type EffectFate<Result = unknown> = AboutEffect &
   (
-    | { readonly outcome: "sent"; readonly result: Result }
-    | { readonly outcome: "expired" | "cancelled" | "discarded" }
+    | {
+        /** What has become of the effect. */
+        readonly outcome: "sent";
+        /** For a sent effect: what the destination has answered. */
+        readonly result: Result;
+      }
+    | {
+        /** What has become of the effect. */
+        readonly outcome: "expired" | "cancelled" | "discarded";
+      }
   );
 
 // The command line may be another copy of this package.
