@@ -56,7 +56,9 @@ function groupsOf(files: readonly string[]): readonly (readonly string[])[] {
   const compiling = files.filter((path) => readFileSync(path, "utf8").includes("compile-examples.ts"));
   const others = files.filter((path) => !compiling.includes(path));
   // One consumer with payload keys hides the text of errors in its whole process, and the tests of NestJS read that text.
-  const runsAlone = (path: string): boolean => isSlow(path) || path.startsWith("test/nestjs/");
+  // After a test with many messages at once, V8 allocates all messages in the old generation, which the test of finished messages measures.
+  const runsAlone = (path: string): boolean =>
+    isSlow(path) || path.startsWith("test/nestjs/") || path.endsWith("/finished-messages.test.ts");
   const quick = others.filter((path) => !runsAlone(path));
   return [
     ...spread(compiling, compilingPerProcess),
