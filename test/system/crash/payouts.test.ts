@@ -93,7 +93,7 @@ test("1,000 payouts each end as paid or as returned, once, and the books agree w
     });
     const body = await response.text();
     statuses.set(response.status, (statuses.get(response.status) ?? 0) + 1);
-    if (response.ok) confirmed.set(cents, response.status === 201 && JSON.parse(body).id);
+    if (response.ok) confirmed.set(cents, response.status === 201 && (JSON.parse(body) as { id: string }).id);
     return response.ok;
   }
   const callers = new Permits(8);
@@ -133,7 +133,8 @@ test("1,000 payouts each end as paid or as returned, once, and the books agree w
 
   async function decide({ id, destination, messageId }: Awaited<ReturnType<typeof admin.listQuarantine>>[0]) {
     if (destination === undefined) return (note("retried result"), admin.decide("retry", id, ann));
-    const [{ cents }] = (await pool.query("select cents from payout where id = $1", [messageId])).rows;
+    const { cents } = (await pool.query<Payout>("select cents from payout where id = $1", [messageId]))
+      .rows[0]!;
     try {
       // The operator first tries the short way. The inbox must refuse that if the provider may have paid.
       await admin.decide("discard", id, ann);
