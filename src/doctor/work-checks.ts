@@ -165,11 +165,11 @@ function pauseProblem(pauses: readonly PausedPart[], why: string): Problem | und
   }));
 }
 
-/** The queues that have some. */
 /** For findings about effects in quarantine. */
 export const settleAdvice =
   "If an effect may have arrived, ask its destination, and record the answer with inbox quarantine settle. ";
 
+/** The queues that have some. */
 const counts = (queues: readonly QueueStatus[], name: "quarantined" | "blockedKeys"): readonly Part[] =>
   queues
     .filter((queue) => queue[name] > 0)

@@ -25,7 +25,7 @@ export interface SettleInput {
 export function settlementOf(input: SettleInput): Settlement {
   checkOptions("settle: ", input, { arrived: required(aFlag), result: anything });
   const { arrived, result } = input;
-  // An empty text is refused later, as any other that is not JSON.
+  // A value that JSON cannot hold becomes "", which `checkSettlement` refuses. As `undefined`, it would count as no result.
   return {
     arrived,
     resultJson: result === undefined ? undefined : (unlessThrown(() => JSON.stringify(result)) ?? ""),

@@ -1,6 +1,6 @@
 // Turns the answer of a destination into the result that its `resultRoute` gets.
-import { unlessThrown } from "../errors.ts";
 import { maxResultBytes, type KeptResult } from "../store/effects/result-messages.ts";
+import { parseJson } from "../util/parse-json.ts";
 import type { Sent } from "./answer.ts";
 import { hasRequest, readBody, resultText, statusOf } from "./client-response.ts";
 
@@ -44,7 +44,7 @@ async function read(answer: Sent): Promise<KeptResult | undefined> {
   return typeof body === "string" && isJson(body) ? ofBody(body) : incomplete;
 }
 
-const isJson = (text: string): boolean => unlessThrown(() => (JSON.parse(text), true)) === true;
+const isJson = (text: string): boolean => parseJson(text) !== undefined;
 
 function ofBody(text: string): KeptResult | undefined {
   if (text === "") return undefined;

@@ -1,3 +1,4 @@
+import { hasMethods } from "../orm-kind.ts";
 import { compilesToWrite, replaceInClass } from "./class-methods.ts";
 import { followChain, type Chain } from "./follow-chain.ts";
 import { followKnex } from "./knex-builders.ts";
@@ -6,7 +7,7 @@ import { followPrisma } from "./prisma-queries.ts";
 const hasAny =
   (...names: readonly string[]) =>
   (given: object): boolean =>
-    names.some((name) => typeof (given as Record<string, unknown>)[name] === "function");
+    names.some((name) => hasMethods(given, name));
 
 const drizzle: Chain = {
   isBuilder: hasAny("toSQL", "set", "values", "select", "from"),
