@@ -18,10 +18,12 @@ export const functionNames = (): readonly string[] =>
    not_new note_lost_effects old_history own_slots park_keys parked_tenant pass_over passed_from
    position_in publish_horizon quarantine_conflicts quarantine_effects raise_mark raise_sequence raise_sequences rate_room
    ration refuse_cancelled refuse_moved renew_effects repeatable_for repeatable_ms replace_effect report_effect
-   report_progress report_use resend_effects reserve restore_key rotate same_payload send
-   send_bundle send_one settle slot_of slots_of_others sort_effects stamp store_behind_from
-   take_effects_spread_in take_effects_spread_more take_spread_more unbundle unpack use_rate wait_for_key waiting_sources
-   webhook_lines webhook_state webhooks_ahead webhooks_in_detour with_work withdraw_by`.split(/\s+/);
+   report_progress report_use resend_effects reserve restore_key result_route_at result_route_of rotate
+   same_payload send send_bundle send_one settle slot_of slots_of_others sort_effects
+   stamp store_behind_from take_effects_spread_in take_effects_spread_more take_spread_more unbundle unpack use_rate
+   wait_for_key waiting_sources webhook_lines webhook_state webhooks_ahead webhooks_in_detour with_work withdraw_by`.split(
+    /\s+/,
+  );
 
 /** Reads the catalog only. */
 const lostSql = `

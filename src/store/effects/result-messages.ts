@@ -8,7 +8,6 @@ import { onlyValue, type Connection } from "../connection.ts";
 import { hexOf } from "../digest-sql.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { encryptsSql } from "../queue/route-names.ts";
-import { hasResultRoute } from "./result-routes.ts";
 
 /** A relay holds the results of up to 1,000 effects, and writes them in one transaction. */
 export const maxResultBytes: number = 256 * 1024;
@@ -99,12 +98,13 @@ export async function addResults(
   await tx.rows(fingerprintsSql, [hexArray(rows.map(({ digest }) => digest)), fingerprints]);
 }
 
-/** By primary keys. */
+/** It needs a statement of its own, because on Citus a shard cannot call the function. */
+const routeSql =
+  "select r.consumer from inbox.result_route_of($1::text::bigint) r where r.source is not null";
+
+/** By primary key. */
 const effectSql = `
-select substr(w.queue, 2) as destination, w.tenant, w.producer, w.message_id as id,
-       (select r.consumer from inbox.result_route r
-         where r.queue = w.queue and r.producer in (w.producer, split_part(w.producer, '#', 1)) order by r.declared_at desc limit 1) as consumer
-  from inbox.waiting w where w.position = $1::text::bigint and ${hasResultRoute("w")}`;
+select substr(w.queue, 2) as destination, w.tenant, w.producer, w.message_id as id from inbox.waiting w where w.position = $1::text::bigint`;
 
 const reportSql = "select inbox.report_effect($1::text::bigint, 'sent', true, null)";
 
@@ -117,18 +117,17 @@ export async function reportArrived(
   position: string,
   resultJson: string | undefined,
 ): Promise<void> {
-  const [effect] = await tx.rows<Identity & Record<"destination" | "consumer", string>>(effectSql, [
-    position,
-  ]);
-  if (effect === undefined) return;
+  const consumer = await onlyValue<string | undefined>(tx.rows(routeSql, [position]));
+  if (consumer === undefined) return;
   await tx.rows(reportSql, [position]);
   if (resultJson === undefined) return;
-  if (!tx.sealer.seals && (await onlyValue(tx.rows(encryptsSql, [effect.consumer]))) === true)
+  if (!tx.sealer.seals && (await onlyValue(tx.rows(encryptsSql, [consumer]))) === true)
     throw new InboxError(
       "payload-key-missing",
       "The consumer encrypts its results. Run this with its module: --module FILE.",
     );
-  await addResults(tx, effect.destination, [
-    { ...effect, position, result: { field: "result", json: resultJson } },
+  const [effect] = await tx.rows<Identity & { readonly destination: string }>(effectSql, [position]);
+  await addResults(tx, effect!.destination, [
+    { ...effect!, position, result: { field: "result", json: resultJson } },
   ]);
 }

@@ -11,12 +11,6 @@ export interface ResultRoute {
   readonly storesAs: string | undefined;
 }
 
-/** A condition on a row of `waiting`: a route will get the fate of this effect. The rule is that of `report_effect`. */
-export const hasResultRoute = (w: string): string => `(${w}.source <> '(resend)'
-  and (select r.source from inbox.result_route r
-        where r.queue = ${w}.queue and r.producer in (${w}.producer, split_part(${w}.producer, '#', 1)) order by r.declared_at desc limit 1) is not null
-  and exists (select from inbox.effect f where f.digest = ${w}.digest and f.position = ${w}.position offset 0))`;
-
 /** By primary key. */
 const currentSql = `
 select r.consumer, r.source from inbox.result_route r where r.queue = $1::text and r.producer = $2::text order by r.declared_at desc limit 1`;

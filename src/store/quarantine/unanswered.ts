@@ -2,8 +2,7 @@
 import { InboxError } from "../../errors.ts";
 import { printedCommand } from "../../message/printed-command.ts";
 import { numberArray } from "../array.ts";
-import { query, type Connection, type StoreCore } from "../connection.ts";
-import { hasResultRoute } from "../effects/result-routes.ts";
+import { columnOf, query, type Connection, type StoreCore } from "../connection.ts";
 import { routeValue } from "../queue/route-names.ts";
 import type { Decider } from "./decision.ts";
 import { filterValues, matchesFilter, matchesRoute, type DecisionKind } from "./quarantine-filter.ts";
@@ -25,11 +24,8 @@ export const arrivalSubject = ({ notArrived }: Arrival): Arrival =>
 /** Relays before 0.14.0 did not record their window, so their effects get the shortest default. */
 const assumedWindowMs = 50 * 60_000;
 
-/** The function `decide` enforces the same rule. By primary keys. */
-const hasRouteSql = `exists (select from inbox.waiting w where w.position = q.position and ${hasResultRoute("w")} offset 0)`;
-
 /** Effects that may have arrived, by quarantine_list or the primary key, and their attempts by attempt_digest. */
-const doubtfulSql = (selection: Selection, kind: DecisionKind): string => `
+const doubtfulSql = (selection: Selection): string => `
 select q.id::text as id, q.position::text as "position", coalesce(tried.windows[1], ${assumedWindowMs})::text as "windowMs"
   from inbox.quarantine q
  cross join lateral (
@@ -37,7 +33,7 @@ select q.id::text as id, q.position::text as "position", coalesce(tried.windows[
               array_agg(a.window_ms order by a.at desc) filter (where a.window_ms is not null) as windows
          from inbox.attempt a where a.digest = q.digest) tried
  where starts_with(q.queue, '>') and q.decision_id is null and tried.is_unclear
-   and ${matchesFilter} and ${hasId("$13")} and ${matchesRoute(selection, "$14")} and ${kind === "discard" ? hasRouteSql : "true"}`;
+   and ${matchesFilter} and ${hasId("$13")} and ${matchesRoute(selection, "$14")}`;
 
 type Doubtful = Readonly<Record<"id" | "position" | "windowMs", string>>;
 
@@ -45,6 +41,11 @@ type Doubtful = Readonly<Record<"id" | "position" | "windowMs", string>>;
 const lateSql = `
 select d.id::text as id from unnest($1::text::bigint[], $2::text::bigint[], $3::text::bigint[]) as d (id, position, window_ms)
  where inbox.repeatable_for(d.position, d.window_ms, d.window_ms) <= 0`;
+
+/** The same for a discard. The function `decide` enforces this rule. */
+const routedSql = `
+select d.id::text as id from unnest($1::text::bigint[], $2::text::bigint[]) as d (id, position)
+ where (inbox.result_route_of(d.position)).source is not null`;
 
 /** The ids of the open entries that a decision may only reach with `notArrived`. None if it has that. */
 export async function unansweredIds(
@@ -59,12 +60,16 @@ export async function unansweredIds(
     idsValue(selection),
     await routeValue(store, selection.route),
   ];
-  const doubtful = await query<Doubtful>(store, doubtfulSql(selection, kind), values);
-  if (kind === "discard" || doubtful.length === 0) return doubtful.map(({ id }) => id);
-  const columns = (["id", "position", "windowMs"] as const).map((name) =>
-    numberArray(doubtful.map((row) => row[name])),
+  const doubtful = await query<Doubtful>(store, doubtfulSql(selection), values);
+  if (doubtful.length === 0) return [];
+  const column = (name: keyof Doubtful): string => numberArray(doubtful.map((row) => row[name]));
+  const entries = [column("id"), column("position")];
+  return columnOf(
+    "id",
+    kind === "discard"
+      ? query(store, routedSql, entries)
+      : query(store, lateSql, [...entries, column("windowMs")]),
   );
-  return (await query<{ id: string }>(store, lateSql, columns)).map(({ id }) => id);
 }
 
 /** Why each kind of decision needs the answer. */

@@ -1,6 +1,7 @@
 import { again, defineConsumer, effectResult, refused, sent } from "../../../src/index.ts";
 import { transaction, undone } from "../../../src/store/connection.ts";
 import { reportArrived } from "../../../src/store/effects/result-messages.ts";
+import { unansweredIds } from "../../../src/store/quarantine/unanswered.ts";
 import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
 import type { Operations } from "./message-operations.ts";
@@ -50,6 +51,7 @@ export const resultOperations: Operations = {
       "select position from waiting where queue = '>payouts' and message_id = 'expired'",
     );
     await transaction(store, async (tx) => undone(await reportArrived(tx, String(position), "{}")));
+    await unansweredIds(store, payouts, { kind: "discard" });
     // The SQL function has the last word, as it has for a command of the previous release.
     await column(
       `select decide(0, 'discard', '{${(await admin.listQuarantine(payouts)).map(({ id }) => id).join()}}')::text`,

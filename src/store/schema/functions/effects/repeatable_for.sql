@@ -29,7 +29,8 @@ begin
                                  else window_ms end * interval '1 millisecond';
     select min(q.at) into decided_at
       from (select o.decided_at as at, o.decision_id from inbox.quarantine o where o.digest = w.digest offset 0) q
-     where q.at > ends_at and (former_ms is null or (select d.subject -> 'notArrived' = 'true' from inbox.decision d where d.id = q.decision_id));
+     where q.at > ends_at
+       and (former_ms is null or (select d.subject -> 'notArrived' = 'true' from inbox.decision d where d.id = q.decision_id));
     exit when decided_at is null;
   end loop;
   return extract(epoch from ends_at - clock_timestamp()) * 1000;

@@ -10,26 +10,31 @@ set enable_bitmapscan = off
 set plan_cache_mode = auto
 as $$
 declare
-  e record;
+  route constant record := inbox.result_route_of(at_position);
+  effect record;
+  sender text;
   body bytea;
   id text;
 begin
-  select w.*, w.queue || '@' || w.producer as sender, r.consumer, r.source as route into e from inbox.waiting w
-    join inbox.result_route r on r.queue = w.queue and r.producer in (w.producer, split_part(w.producer, '#', 1))
-   where w.position = at_position and w.state <> 'discarded' and w.source <> '(resend)' order by r.declared_at desc limit 1;
-  if e.route is null then return true; end if;
-  -- A conflict has the id of another request, whose fate is the one that counts.
-  if not exists (select from inbox.effect f where f.digest = e.digest and f.position = at_position) then return true; end if;
-  if not is_certain and exists (select from inbox.attempt a where a.digest = e.digest and inbox.is_unclear(a.outcome, a.code, a.result)) then
+  if route.source is null then
+    return true;
+  end if;
+  select w.digest, w.queue, w.tenant, w.producer, w.message_id, w.message_key into effect
+    from inbox.waiting w where w.position = at_position;
+  if not is_certain
+     and exists (select from inbox.attempt a where a.digest = effect.digest and inbox.is_unclear(a.outcome, a.code, a.result)) then
     return false;
   end if;
-  body := convert_to((jsonb_build_object('destination', substr(e.queue, 2), 'id', e.message_id, 'key', e.message_key, 'outcome', fate)
-                      || jsonb_strip_nulls(jsonb_build_object('resultText', result_text)))::text, 'utf8');
+  sender := effect.queue || '@' || effect.producer;
+  body := convert_to((
+    jsonb_build_object('destination', substr(effect.queue, 2), 'id', effect.message_id, 'key', effect.message_key, 'outcome', fate)
+    || jsonb_strip_nulls(jsonb_build_object('resultText', result_text)))::text, 'utf8');
   -- The effect's id is taken if a route destination has made a message of it, or if an earlier effect had that id.
-  foreach id in array array[e.message_id, e.message_id || '#' || at_position] loop
-    exit when inbox.accept_from(e.consumer, '1', 0, array[inbox.digest_of(e.consumer, e.tenant, e.sender, id)], array[e.tenant], array[e.sender],
-                                array[id], array[substr(sha256(body), 1, 16)], '{b}', array[e.message_key], '{effect-result}', '{null}',
-                                array['{"content-type":"application/json"}'], array[body], '{null}', '{null}', array[e.route], '{null}') is null;
+  foreach id in array array[effect.message_id, effect.message_id || '#' || at_position] loop
+    exit when inbox.accept_from(
+      route.consumer, '1', 0, array[inbox.digest_of(route.consumer, effect.tenant, sender, id)], array[effect.tenant], array[sender],
+      array[id], array[substr(sha256(body), 1, 16)], '{b}', array[effect.message_key], '{effect-result}', '{null}',
+      array['{"content-type":"application/json"}'], array[body], '{null}', '{null}', array[route.source], '{null}') is null;
   end loop;
   return true;
 end

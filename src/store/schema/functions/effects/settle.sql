@@ -48,15 +48,25 @@ begin
                       from unnest(tokens, positions, outcomes) with ordinality as v (token, position, outcome, n) order by v.n);
   end if;
   if cardinality(positions) > 0 then
-    for ending in select distinct on (v.position) v.* from unnest(slots, tokens, positions, states, outcomes) with ordinality as v (slot, token, position, state, outcome, n)
-                   where v.state is null and v.token = valid_tokens[array_position(valid_slots, v.slot)]
-                     and exists (select from inbox.result_route r where r.queue = queue_name) order by v.position loop
+    for ending in
+      select distinct on (v.position) v.position, v.outcome, v.n
+        from unnest(slots, tokens, positions, states, outcomes) with ordinality as v (slot, token, position, state, outcome, n)
+       where v.state is null and v.token = valid_tokens[array_position(valid_slots, v.slot)]
+         and exists (select from inbox.result_route r where r.queue = queue_name)
+       order by v.position
+    loop
       -- The outcome rejected: its endpoint is gone.
-      continue when inbox.report_effect(ending.position, replace(ending.outcome, 'rejected', 'expired'), ending.outcome = 'sent', results[ending.n]);
+      continue when inbox.report_effect(ending.position, replace(ending.outcome, 'rejected', 'expired'), ending.outcome = 'sent',
+                                        results[ending.n]);
       -- It may have arrived, so it waits for an operator.
-      states[ending.n] := 'quarantined'; outcomes[ending.n] := 'rejected'; codes[ending.n] := 'destination-unclear';
-      groups[ending.n] := '42bd574b6f8455dd'; shapes[ending.n] := 'The effect will not be sent again, but it may have arrived.';
-      errors[ending.n] := case when ending.outcome = 'expired' then 'An earlier attempt may have arrived. The lifetime of the effect is over.' else errors[ending.n] end;
+      states[ending.n] := 'quarantined';
+      outcomes[ending.n] := 'rejected';
+      codes[ending.n] := 'destination-unclear';
+      groups[ending.n] := '42bd574b6f8455dd';
+      shapes[ending.n] := 'The effect will not be sent again, but it may have arrived.';
+      if ending.outcome = 'expired' then
+        errors[ending.n] := 'An earlier attempt may have arrived. The lifetime of the effect is over.';
+      end if;
     end loop;
     if inbox.keeps_effects(queue_name) then
       perform inbox.keep_effects(array_agg(v.position), array_agg(v.outcome), null, false)
@@ -136,7 +146,10 @@ begin
       from unnest(done_slots, done_tokens) as d (slot, token)
      where s.queue = queue_name and s.slot between low and high and s.slot = d.slot and s.lease_token = d.token;
   end if;
+  if coalesce(cardinality(settled), 0) = cardinality(positions) then
+    return null;
+  end if;
   return (select json_agg(p.position::text) from unnest(positions) as p (position)
-           where coalesce(cardinality(settled), 0) <> cardinality(positions) and (settled is null or p.position <> all (settled)));
+           where settled is null or p.position <> all (settled));
 end
 $$;

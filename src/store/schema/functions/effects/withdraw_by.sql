@@ -16,11 +16,17 @@ begin
           effect.producer, effect.message_id, 'cancelled');
   if not inbox.report_effect(at_position, 'cancelled', false, null) then
     -- Its lifetime ends, so that not even a retry sends it.
-    update inbox.waiting w set state = 'quarantined', due_at = null, holds_key = false, expires_at = statement_timestamp(),
-           last_code = 'destination-unclear', last_error = 'The effect was cancelled. An earlier attempt may have arrived.' where w.position = at_position;
-    perform inbox.quarantine_effects(array[at_position], '{9f0695aca6e31b2a}', array['The effect was cancelled, but it may have arrived.']) where effect.state <> 'quarantined';
+    update inbox.waiting w
+       set state = 'quarantined', due_at = null, holds_key = false, expires_at = statement_timestamp(),
+           last_code = 'destination-unclear', last_error = 'The effect was cancelled. An earlier attempt may have arrived.'
+     where w.position = at_position;
+    if effect.state <> 'quarantined' then
+      perform inbox.quarantine_effects(array[at_position], '{9f0695aca6e31b2a}',
+                                       array['The effect was cancelled, but it may have arrived.']);
+    end if;
     return;
-  elsif inbox.keeps_effects(queue_name) then
+  end if;
+  if inbox.keeps_effects(queue_name) then
     perform inbox.keep_effects(array[at_position], array['cancelled'], who, is_lost);
   end if;
   if effect.state = 'quarantined' then

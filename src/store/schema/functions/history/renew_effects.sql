@@ -48,8 +48,7 @@ begin
     answers[n] := case when w.state in ('ready', 'scheduled', 'behind') and w.expires_at <= counted_at and w.source = '' then 'queued'
                        when w.state <> 'discarded' then 'waiting'
                        when h.outcome is distinct from 'expired' or f.requested_at > h.handled_at or last_outcome <> 'expired' then 'reused'
-                       when (select r.source from inbox.result_route r where r.queue = h.consumer and r.declared_at <= h.handled_at
-                                and r.producer in (h.producer, split_part(h.producer, '#', 1)) order by r.declared_at desc limit 1) is not null then 'reused'
+                       when (inbox.result_route_at(h.consumer, h.producer, h.handled_at)).source is not null then 'reused'
                        when h.expires_at > counted_at then 'later'
                        when h.headers is null then 'erased'
                        else 'queued' end;

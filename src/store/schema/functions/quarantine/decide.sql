@@ -22,9 +22,16 @@ begin
   now_at := clock_timestamp();
   if decided = 'discard' then
     -- An effect with a resultRoute that may have arrived stays open, unless the decision says that it has not.
-    for effect in select q.id, q.position, exists (select from inbox.decision d where d.id = decision and d.subject @> '{"notArrived": true}') as is_certain
-                    from inbox.quarantine q where q.id = any (entry_ids) and q.status || '' = 'open' and starts_with(q.queue, '>') order by q.position + 0 loop
-      if not inbox.report_effect(effect.position, 'discarded', effect.is_certain, null) then entry_ids := array_remove(entry_ids, effect.id); end if;
+    for effect in
+      select q.id, q.position,
+             exists (select from inbox.decision d where d.id = decision and d.subject @> '{"notArrived": true}') as is_certain
+        from inbox.quarantine q
+       where q.id = any (entry_ids) and q.status || '' = 'open' and starts_with(q.queue, '>')
+       order by q.position + 0
+    loop
+      if not inbox.report_effect(effect.position, 'discarded', effect.is_certain, null) then
+        entry_ids := array_remove(entry_ids, effect.id);
+      end if;
     end loop;
     with gone as (
       update inbox.quarantine q set status = 'discarded', decision_id = decision, decided_at = now_at
