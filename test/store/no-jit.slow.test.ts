@@ -56,7 +56,7 @@ for (const driver of ["pg", "postgres.js"])
     );
   }
 
-test("every function that runs statements says: set jit = off", async (t) => {
+test("every function that runs statements has jit off", async (t) => {
   const { pool, schema } = await inboxDatabase(t);
   const { rows } = await pool.query(
     `select p.proname from pg_proc p join pg_language l on l.oid = p.prolang

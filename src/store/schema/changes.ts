@@ -13,7 +13,8 @@ end
 $migration$`;
 
 /** Quotes a statement. Knex takes each question mark for a parameter, so the result has none. */
-const quoted = (sql: string): string => `$step$${sql.split("?").join("$step$ || chr(63) || $step$")}$step$`;
+export const quoted = (sql: string): string =>
+  `$step$${sql.split("?").join("$step$ || chr(63) || $step$")}$step$`;
 
 /** Runs a statement by itself. For `alter table`, Citus passes the whole text on to its workers, which take only one. */
 export const execute = (sql: string): string => `execute ${quoted(sql)};`;
@@ -85,7 +86,7 @@ end loop;`,
 
 /**
  * Returns the statement that installs the functions if the version rises, so that an older release never undoes a newer one. In a new schema,
- * it replaces none, because that would be the application's.
+ * it replaces none, because that would be the application's. It adds the settings that README.md promises to each function.
  */
 export const newFunctions = ({ functions, schemaVersion }: Release): string =>
   withVersion(
@@ -93,6 +94,8 @@ export const newFunctions = ({ functions, schemaVersion }: Release): string =>
 foreach definition in array array[
 ${functions.map(quoted).join(",\n")}
 ] loop
+  definition := replace(definition, 'language plpgsql', 'set jit = off language plpgsql');
+  definition := replace(definition, 'set enable_seqscan = off', 'set enable_seqscan = off set enable_bitmapscan = off');
   execute case when installed = 0 then regexp_replace(definition, ' or replace', '') else definition end;
 end loop;`,
     "\n  definition text;",

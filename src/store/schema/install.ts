@@ -7,7 +7,7 @@ import { lookAt, readInstalled, refuseTooOld, useAdvice, type Place } from "./ch
 import { nameSchema } from "../in-schema.ts";
 import { alteredBy, missingTables, missingUpgrades, newFunctions, noteVersions } from "./changes.ts";
 import { keepPlacement } from "./citus.ts";
-import { conversion, type Stage } from "./conversion/conversion.ts";
+import { conversion, partsOf, type Stage } from "./conversion/conversion.ts";
 import { lossAmong, tablesAt } from "./lost-tables.ts";
 import { thisRelease, type Release, type Upgrade } from "./release.ts";
 import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
@@ -212,7 +212,7 @@ async function convert(
   stages: readonly Stage[] | undefined,
   options: MigrateOptions,
 ): Promise<void> {
-  for (const { doing, sql } of stages ?? []) {
+  for (const { doing, sql } of stages?.flatMap(partsOf) ?? []) {
     options.onProgress?.(doing);
     await run(sql).catch((cause: unknown) => {
       if (!hasCode(cause, "55000")) throw cause;

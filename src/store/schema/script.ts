@@ -1,7 +1,7 @@
 import { aFlag, anything, aText, checkOptions } from "../../util/options/option-rules.ts";
 import { nameSchema } from "../in-schema.ts";
 import { allowCommit, counted, refuseCommit } from "./all-or-nothing.ts";
-import { execute, missingTables, missingUpgrades, newFunctions, noteVersions } from "./changes.ts";
+import { execute, missingTables, missingUpgrades, newFunctions, noteVersions, quoted } from "./changes.ts";
 import { keepPlacement } from "./citus.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
 import { needsConversion } from "./conversion/needs-conversion.ts";
@@ -99,4 +99,12 @@ const onlyIf = (condition: string, statements: string): string =>
   block(`if ${condition} then\n${statements}\nend if;`);
 
 const convertIf = (condition: string, stages: readonly Stage[]): string =>
-  onlyIf(condition, stages.map(({ doing, sql }) => `raise notice '${doing}.';\n${execute(sql)}`).join("\n"));
+  onlyIf(condition, stages.map(runStage).join("\n"));
+
+const runStage = ({ doing, sql, parts }: Stage): string =>
+  parts === undefined
+    ? `raise notice '${doing}.';\n${execute(sql)}`
+    : `for part in 1 .. ${parts} loop
+  raise notice '%', format('${doing}.', part);
+  execute format(${quoted(sql)}, part);
+end loop;`;

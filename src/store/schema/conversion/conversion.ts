@@ -1,3 +1,4 @@
+import { format } from "node:util";
 import { copyDecisions, copyRepairs } from "./copy-decisions.ts";
 import { copyEffects } from "./copy-effects.ts";
 import { copyPositions, copyRetention, createCopyIds, dropIdIndexes, indexIds } from "./copy-ids.ts";
@@ -8,6 +9,8 @@ import { dropOld, helpers, keepSeen, lockOld, setAside } from "./set-aside.ts";
 export interface Stage {
   readonly doing: string;
   readonly sql: string;
+  /** If set, the stage runs this many times, and `%s` in both texts is the number of the part, from 1. */
+  readonly parts?: number;
 }
 
 /** What a migration runs around its usual statements, in the same transaction. */
@@ -32,12 +35,11 @@ export function conversion(): Conversion {
     beforeTables: [stage("Locking the old tables", lockOld, setAside())],
     afterTables: [
       stage("Preparing the new tables", helpers, keepSeen, dropIdIndexes, createCopyIds()),
-      ...Array.from({ length: idParts }, (_, part) =>
-        stage(
-          `Copying ids, part ${part + 1} of ${idParts}`,
-          `select inbox.v13_copy_ids(${part}, ${idParts});`,
-        ),
-      ),
+      {
+        doing: `Copying ids, part %s of ${idParts}`,
+        sql: `select inbox.v13_copy_ids(%s - 1, ${idParts});`,
+        parts: idParts,
+      },
       stage("Indexing ids", indexIds),
       stage("Copying windows and positions", copyRetention, copyPositions),
       stage("Copying stored and quarantined messages", copyMessages),
@@ -47,3 +49,9 @@ export function conversion(): Conversion {
     afterUpgrades: [stage("Dropping the old tables", copyRepairs, dropOld)],
   };
 }
+
+/** Returns a stage for each part of this one. */
+export const partsOf = ({ doing, sql, parts }: Stage): readonly Stage[] =>
+  parts === undefined
+    ? [{ doing, sql }]
+    : Array.from({ length: parts }, (_, i) => ({ doing: format(doing, i + 1), sql: format(sql, i + 1) }));

@@ -16,17 +16,6 @@ const functions = words(`
 const list = (names: readonly string[], prefix: string): string =>
   names.map((name) => `inbox.${prefix}${name}`).join(", ");
 
-const refuseRunning = `
-  select string_agg(distinct r.name, ', '), ceil(extract(epoch from max(r.until) - clock_timestamp())) into running, seconds
-    from (select case when consumer = 'outbox:relay' then 'a relay' else 'consumer ' || to_json(consumer) end as name, lease_until as until
-            from inbox.worker where closed_at is null) r
-   where r.until > clock_timestamp();
-  if running is not null then
-    raise object_not_in_prerequisite_state using message = format(
-      'Processes of the old release are still running: %s. Stop them all, then migrate again. If they were killed, wait %s seconds. Nothing was changed.',
-      running, seconds);
-  end if;`;
-
 /** Refuses unless the old tables can be converted now, and locks them until the commit. */
 export const lockOld = `
 do $lock$
@@ -38,9 +27,20 @@ begin
     raise object_not_in_prerequisite_state using message =
       'Only version 13 can be converted. Migrate with commit 1416288 first. Nothing was changed.';
   end if;
-  -- Before the locks, so that running processes are not held up.${refuseRunning}
   set local lock_timeout = '3s';
-  lock table ${list(tables, "")} in access exclusive mode;${refuseRunning}
+  -- It looks before the locks, so that running processes are not held up, and again with them.
+  for look in 1 .. 2 loop
+    select string_agg(distinct r.name, ', '), ceil(extract(epoch from max(r.until) - clock_timestamp())) into running, seconds
+      from (select case when consumer = 'outbox:relay' then 'a relay' else 'consumer ' || to_json(consumer) end as name, lease_until as until
+              from inbox.worker where closed_at is null) r
+     where r.until > clock_timestamp();
+    if running is not null then
+      raise object_not_in_prerequisite_state using message = format(
+        'Processes of the old release are still running: %s. Stop them all, then migrate again. If they were killed, wait %s seconds. Nothing was changed.',
+        running, seconds);
+    end if;
+    lock table ${list(tables, "")} in access exclusive mode;
+  end loop;
 exception when lock_not_available then
   raise object_not_in_prerequisite_state using message =
     'An open transaction uses the tables of the old release. Stop all of its processes, and let backups finish. Then migrate again. Nothing was changed.';

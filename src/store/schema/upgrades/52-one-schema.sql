@@ -8,18 +8,6 @@ drop function if exists
   inbox.take_effects(text, uuid, int, int, int, bigint, smallint[], bigint[], text[]),
   inbox.take_from(text, uuid, int, int, int, bigint, smallint[], bigint[], text[]);
 
--- If 0.12.0 misses one of their names, its doctor fails, and it reports no other problem.
-do $names$
-declare
-  name text;
-begin
-  foreach name in array '{accept,call_earlier,cancel,first_kept,first_waiting,look,look_for,store_behind,take,take_effects,take_from}'::text[] loop
-    continue when to_regprocedure('inbox.' || name || '(cid, cid, cid)') is not null;
-    execute format('create function inbox.%I(cid, cid, cid) returns void language sql as %L', name, '');
-  end loop;
-end
-$names$;
-
 -- Comments now stand only in the sources. Ours are known by the start of their SHA-256. Any other is the application's, such as a tool's @omit.
 do $comments$
 declare

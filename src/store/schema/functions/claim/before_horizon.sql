@@ -3,7 +3,6 @@
 create or replace function inbox.before_horizon(consumer_name text, digests uuid[], producers text[], sent bigint[])
 returns uuid[]
 language plpgsql
-set jit = off
 as $$
 begin
   if pg_catalog.current_setting('transaction_isolation') not in ('read committed', 'read uncommitted') then

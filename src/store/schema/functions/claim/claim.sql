@@ -7,9 +7,7 @@ create or replace function inbox.claim(
 returns text
 language plpgsql
 set lock_timeout = 0
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   mark bigint := pg_catalog.pg_sequence_last_value('inbox.horizon_mark'::regclass);

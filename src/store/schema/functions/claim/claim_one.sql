@@ -6,9 +6,7 @@ create or replace function inbox.claim_one(
 returns text
 language plpgsql
 set lock_timeout = 100
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   mark bigint := pg_catalog.pg_sequence_last_value('inbox.horizon_mark'::regclass);

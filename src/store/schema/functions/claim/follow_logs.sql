@@ -3,9 +3,7 @@
 create or replace function inbox.follow_logs(consumer_name text, logs text[], epochs bigint[])
 returns table (log text, epoch text, applied text, parked bool)
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 begin
   return query

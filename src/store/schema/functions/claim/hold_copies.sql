@@ -2,9 +2,7 @@
 create or replace function inbox.hold_copies(digests uuid[])
 returns text
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   places bigint[] := array(select m.position from inbox.message m where m.digest = any (digests) and m.position is not null);

@@ -2,9 +2,7 @@
 create or replace function inbox.in_closed(digests uuid[])
 returns uuid[]
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 begin
   -- The snapshot may be older than a rotation. Then this fails with 40001, and the next attempt gets a new snapshot.

@@ -4,9 +4,7 @@ create or replace function inbox.lock_entities(consumer_name text, lock_timeout_
 returns text
 language plpgsql
 set lock_timeout = 0
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 begin
   -- The "set" clause above restores the caller's own lock_timeout when the function returns.

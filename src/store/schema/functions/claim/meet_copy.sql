@@ -2,9 +2,7 @@
 create or replace function inbox.meet_copy(digests uuid[])
 returns text
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set lock_timeout = 1000
 as $$
 declare

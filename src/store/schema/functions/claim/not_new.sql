@@ -4,9 +4,7 @@ create or replace function inbox.not_new(
 )
 returns text
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 begin
   -- A function of its own: its statement has a newer snapshot, which sees what the insert waited for.

@@ -4,7 +4,6 @@ create or replace function inbox.refuse_moved(
 )
 returns void
 language plpgsql
-set jit = off
 as $$
 begin
   if pg_catalog.pg_sequence_last_value('inbox.generation'::regclass) is distinct from generation

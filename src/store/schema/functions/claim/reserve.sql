@@ -7,9 +7,7 @@ create or replace function inbox.reserve(
 )
 returns record
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   rotated boolean;

@@ -2,7 +2,6 @@
 create or replace function inbox.wait_for_key(lock_name text, wait_ms int)
 returns boolean
 language plpgsql
-set jit = off
 set lock_timeout = 50
 as $$
 begin

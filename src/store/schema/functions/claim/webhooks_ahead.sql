@@ -3,9 +3,7 @@ create or replace function inbox.webhooks_ahead(queue_name text, sources text[],
 returns text
 language plpgsql
 set enable_sort = off
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set lock_timeout = 100
 as $$
 declare

@@ -2,7 +2,6 @@
 create or replace function inbox.webhooks_in_detour(queue_name text, sources text[], tenants text[], keys text[])
 returns text
 language plpgsql
-set jit = off
 as $$
 begin
   return inbox.webhooks_ahead(queue_name, sources, tenants, keys);

@@ -3,7 +3,6 @@
 create or replace function inbox.add_producer(queue_name text, producer_name text)
 returns smallint
 language plpgsql
-set jit = off
 as $$
 declare
   suffix constant text := '(?<=.)(@[1-9]\d{0,9})?(#[^#]+)?$';

@@ -3,7 +3,6 @@
 create or replace function inbox.cancel_by(proof text, queue_name text, identity uuid, bundled_id text, who text, is_person bool)
 returns text
 language plpgsql
-set jit = off
 as $$
 declare
   seen record;

@@ -3,9 +3,7 @@
 create or replace function inbox.deadlines(positions bigint[], suspects bigint[])
 returns table (effect text, left_ms float8, tried_ms float8, unclear bool)
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   asked_at constant timestamptz := clock_timestamp();

@@ -3,9 +3,7 @@
 create or replace function inbox.finish_cancellations(queue_name text, slot_number smallint, lost bigint[])
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set plan_cache_mode = auto
 as $$
 declare

@@ -3,7 +3,6 @@
 create or replace function inbox.first_slot(queue_name text, producer_name text)
 returns smallint
 language plpgsql
-set jit = off
 as $$
 declare
   first smallint;

@@ -2,9 +2,7 @@
 create or replace function inbox.hand_of(queue_name text, slot_number smallint)
 returns bigint[]
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   looked_at constant timestamptz := clock_timestamp();

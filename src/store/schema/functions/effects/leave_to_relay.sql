@@ -2,7 +2,6 @@
 create or replace function inbox.leave_to_relay(effect record, is_pending bool)
 returns void
 language plpgsql
-set jit = off
 as $$
 declare
   new_id constant uuid := gen_random_uuid();

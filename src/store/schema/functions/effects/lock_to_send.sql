@@ -3,9 +3,7 @@
 create or replace function inbox.lock_to_send(positions bigint[])
 returns bigint[]
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   looked_at constant timestamptz := clock_timestamp();

@@ -7,9 +7,7 @@ create or replace function inbox.lock_unsent(
 returns record
 language plpgsql
 set enable_sort = off
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   at_position bigint;

@@ -3,9 +3,7 @@
 create or replace function inbox.note_lost_effects(positions bigint[], since timestamptz)
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set plan_cache_mode = auto
 as $$
 begin

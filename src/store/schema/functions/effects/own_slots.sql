@@ -3,9 +3,7 @@
 create or replace function inbox.own_slots(taker text, only_slot smallint, out low smallint, out high smallint)
 returns record
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   queue_name constant text := split_part(taker, chr(1), 1);

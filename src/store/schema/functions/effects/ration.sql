@@ -5,9 +5,7 @@ create or replace function inbox.ration(
 )
 returns table (allowed int, wait_ms float8, tenant_wait_ms float8)
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   now_ms float8;

@@ -3,9 +3,7 @@
 create or replace function inbox.refuse_cancelled(known text, digests uuid[])
 returns text
 language plpgsql strict
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   one uuid;

@@ -4,9 +4,7 @@
 create or replace function inbox.repeatable_for(effect bigint, window_ms bigint, former_ms bigint)
 returns float8
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   w record;

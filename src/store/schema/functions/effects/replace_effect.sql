@@ -7,9 +7,7 @@ create or replace function inbox.replace_effect(
 )
 returns text
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   seen record;

@@ -4,9 +4,7 @@
 create or replace function inbox.report_effect(at_position bigint, fate text, is_certain bool, result_text text)
 returns bool
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set plan_cache_mode = auto
 as $$
 declare

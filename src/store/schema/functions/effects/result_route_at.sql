@@ -3,9 +3,7 @@
 create or replace function inbox.result_route_at(queue_name text, producer_name text, moment timestamptz, out consumer text, out source text)
 returns record
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 begin
   select r.consumer, r.source into consumer, source from inbox.result_route r

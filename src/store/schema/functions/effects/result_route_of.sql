@@ -2,9 +2,7 @@
 create or replace function inbox.result_route_of(at_position bigint, out consumer text, out source text)
 returns record
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   effect record;

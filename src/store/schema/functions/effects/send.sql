@@ -8,9 +8,7 @@ create or replace function inbox.send(
 )
 returns text
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   requested_at timestamptz := clock_timestamp();

@@ -5,7 +5,6 @@ create or replace function inbox.send_bundle(
 )
 returns void
 language plpgsql
-set jit = off
 as $$
 begin
   insert into inbox.effect_bundle (position, queue, size, tenants, producers, ids, keys, types, times, headers, payloads)

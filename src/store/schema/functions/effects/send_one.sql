@@ -5,7 +5,6 @@ create or replace function inbox.send_one(
 )
 returns text
 language plpgsql
-set jit = off
 as $$
 declare
   -- As in new_positions, the transaction gets its number before its position.

@@ -7,9 +7,7 @@ create or replace function inbox.settle(
 )
 returns text
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   -- With "= any", the planner may read all slots of the queue, and under an old snapshot all their versions.

@@ -3,9 +3,7 @@
 create or replace function inbox.slots_of_others(queue_name text, passed text[])
 returns smallint[]
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 as $$
 declare

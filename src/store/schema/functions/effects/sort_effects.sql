@@ -2,9 +2,7 @@
 create or replace function inbox.sort_effects(queue_name text, producer_name text)
 returns smallint
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set plan_cache_mode = auto
 as $$
 declare

@@ -12,9 +12,7 @@ returns table (
   may_have_deadline bool
 )
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set lock_timeout = 1000
 set plan_cache_mode = force_generic_plan
 as $$

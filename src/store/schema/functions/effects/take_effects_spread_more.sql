@@ -12,7 +12,6 @@ returns table (
   may_have_deadline bool
 )
 language plpgsql
-set jit = off
 as $$
 declare
   handed integer := 0;

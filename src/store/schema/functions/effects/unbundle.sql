@@ -2,9 +2,7 @@
 create or replace function inbox.unbundle(queue_name text, identity uuid, effect_id text)
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   one record;

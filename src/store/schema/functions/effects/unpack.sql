@@ -3,9 +3,7 @@
 create or replace function inbox.unpack(queue_name text, most int)
 returns int
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set plan_cache_mode = auto
 as $$
 declare

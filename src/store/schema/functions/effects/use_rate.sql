@@ -4,9 +4,7 @@ create or replace function inbox.use_rate(
 )
 returns record
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   used record;

@@ -3,9 +3,7 @@
 create or replace function inbox.withdraw_by(queue_name text, at_position bigint, is_lost bool, who text)
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   effect inbox.waiting;

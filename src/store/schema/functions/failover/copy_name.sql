@@ -3,7 +3,6 @@
 create or replace function inbox.copy_name()
 returns text
 language plpgsql
-set jit = off
 as $$
 declare
   database constant oid := (select d.oid from pg_catalog.pg_database d where d.datname = pg_catalog.current_database());

@@ -3,7 +3,6 @@
 create or replace function inbox.history()
 returns text
 language plpgsql
-set jit = off
 as $$
 declare
   new_name constant uuid := pg_catalog.gen_random_uuid();

@@ -2,7 +2,6 @@
 create or replace function inbox.raise_sequence(name regclass, used bigint)
 returns void
 language plpgsql
-set jit = off
 as $$
 begin
   if coalesce(used, 0) <= coalesce(pg_catalog.pg_sequence_last_value(name), 0) then

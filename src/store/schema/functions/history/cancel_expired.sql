@@ -3,9 +3,7 @@
 create or replace function inbox.cancel_expired(queue_name text, identity uuid, who text)
 returns boolean
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 begin
   -- A role needs no privileges on the history unless the destination has one.

@@ -3,7 +3,6 @@
 create or replace function inbox.declare_history(queue_name text, consumer_name text, window_ms bigint, producer_name text, overrides bool)
 returns text
 language plpgsql
-set jit = off
 as $$
 declare
   now_at constant timestamptz := clock_timestamp();

@@ -2,9 +2,7 @@
 create or replace function inbox.forget_history(consumer_name text, source_name text, cut timestamptz, most int)
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set enable_sort = off
 as $$
 declare

@@ -2,9 +2,7 @@
 create or replace function inbox.history_routes()
 returns table (consumer text, source text)
 language plpgsql stable
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   last_consumer text := '';

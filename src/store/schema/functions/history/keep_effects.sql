@@ -3,9 +3,7 @@
 create or replace function inbox.keep_effects(positions bigint[], outcomes text[], who text, is_lost bool)
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 as $$
 declare

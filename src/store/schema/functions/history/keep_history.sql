@@ -7,9 +7,7 @@ create or replace function inbox.keep_history(
 )
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   began constant timestamptz := clock_timestamp();

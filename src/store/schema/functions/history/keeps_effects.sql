@@ -2,7 +2,6 @@
 create or replace function inbox.keeps_effects(queue_name text)
 returns bool
 language plpgsql
-set jit = off
 as $$
 begin
   -- A role that was made for an early release may have rights on only some tables.

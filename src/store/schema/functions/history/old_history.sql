@@ -2,9 +2,7 @@
 create or replace function inbox.old_history()
 returns table (consumer text, source text, before timestamptz, messages bigint)
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set enable_sort = off
 as $$
 declare

@@ -4,9 +4,7 @@
 create or replace function inbox.renew_effects(digests uuid[], families uuid[], reserved uuid[], counted_at timestamptz, lifetime bigint)
 returns text[]
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   now_at constant timestamptz := clock_timestamp();

@@ -5,9 +5,7 @@ create or replace function inbox.resend_effects(
 )
 returns text[]
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 as $$
 declare

@@ -2,7 +2,6 @@
 create or replace function inbox.restore_key(identity uuid, its_family uuid, reserved uuid, did_share bool)
 returns void
 language plpgsql
-set jit = off
 as $$
 begin
   if did_share is not null then

@@ -3,9 +3,7 @@
 create or replace function inbox.carry_out(decision bigint, most int)
 returns bool
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   decided text;

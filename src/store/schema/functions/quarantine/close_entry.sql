@@ -2,9 +2,7 @@
 create or replace function inbox.close_entry(at_position bigint, decided text, why text)
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   now_at constant timestamptz := clock_timestamp();

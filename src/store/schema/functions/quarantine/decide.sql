@@ -4,9 +4,7 @@
 create or replace function inbox.decide(decision bigint, decided text, entry_ids bigint[])
 returns bigint[]
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   now_at timestamptz;

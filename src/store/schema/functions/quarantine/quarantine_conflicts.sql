@@ -2,9 +2,7 @@
 create or replace function inbox.quarantine_conflicts(positions bigint[])
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   now_at timestamptz := clock_timestamp();

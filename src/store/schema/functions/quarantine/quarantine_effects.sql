@@ -2,9 +2,7 @@
 create or replace function inbox.quarantine_effects(positions bigint[], groups text[], shapes text[])
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   -- Taken first: on Citus the statement below runs on another server, which has numbers of its own.

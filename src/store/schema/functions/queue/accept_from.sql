@@ -7,7 +7,6 @@ create or replace function inbox.accept_from(
 returns text
 language plpgsql
 set lock_timeout = 0
-set jit = off
 as $$
 declare
   mark bigint := pg_catalog.pg_sequence_last_value('inbox.horizon_mark'::regclass);

@@ -3,9 +3,7 @@
 create or replace function inbox.advance_key(queue_name text, tenant_name text, key_name text)
 returns bigint
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   looked_at timestamptz := clock_timestamp();

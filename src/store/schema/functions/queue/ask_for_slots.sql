@@ -4,9 +4,7 @@ create or replace function inbox.ask_for_slots(queue_name text, sources text[], 
 returns void
 language plpgsql
 set enable_sort = off
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 as $$
 declare

@@ -4,9 +4,7 @@ create or replace function inbox.end_waits(lines text[])
 returns void
 language plpgsql
 set enable_sort = off
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   now_at constant timestamptz := clock_timestamp();

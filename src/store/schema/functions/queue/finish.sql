@@ -2,9 +2,7 @@
 create or replace function inbox.finish(version text, positions bigint[])
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   marked integer;

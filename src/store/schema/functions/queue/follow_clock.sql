@@ -2,9 +2,7 @@
 create or replace function inbox.follow_clock(queue_name text, lease_ms int)
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   looked_at timestamptz;

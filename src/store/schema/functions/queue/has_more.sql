@@ -6,9 +6,7 @@ create or replace function inbox.has_more(
 returns bool
 language plpgsql
 set enable_sort = off
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 as $$
 declare

@@ -6,9 +6,7 @@ create or replace function inbox.hold(
 returns text
 language plpgsql
 set lock_timeout = 0
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   started timestamptz := clock_timestamp();

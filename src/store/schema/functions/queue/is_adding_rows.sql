@@ -3,7 +3,6 @@
 create or replace function inbox.is_adding_rows(before xid8)
 returns bool
 language plpgsql
-set jit = off
 as $$
 begin
   return exists (

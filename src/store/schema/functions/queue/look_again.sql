@@ -3,9 +3,7 @@
 create or replace function inbox.look_again(positions bigint[])
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   looked_at timestamptz;

@@ -10,9 +10,7 @@ create or replace function inbox.look_past(
 returns record
 language plpgsql
 set enable_sort = off
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 as $$
 declare

@@ -2,7 +2,6 @@
 create or replace function inbox.new_positions(amount int)
 returns bigint[]
 language plpgsql
-set jit = off
 as $$
 begin
   -- The transaction gets its number before its positions. So whoever waits for all transactions of a moment also waits for

@@ -2,9 +2,7 @@
 create or replace function inbox.park_keys(positions bigint[])
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   looked_at timestamptz := clock_timestamp();

@@ -6,9 +6,7 @@ create or replace function inbox.pass_over(
 )
 returns bigint
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   own_xid constant xid8 := pg_catalog.pg_current_xact_id();

@@ -2,7 +2,6 @@
 create or replace function inbox.passed_from(passed_to bigint, passed_lines bigint[], passed_at bigint[], busy bigint[])
 returns bigint
 language plpgsql immutable
-set jit = off
 as $$
 begin
   return least(coalesce(passed_to, 0), (select min(p.at) from unnest(passed_lines, passed_at) as p (line, at) where p.line <> all (busy)));

@@ -7,9 +7,7 @@ create or replace function inbox.store_behind_from(
 )
 returns void
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 as $$
 declare
   blocks bigint[] := inbox.new_positions(cardinality(digests));

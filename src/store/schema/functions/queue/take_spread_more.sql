@@ -18,9 +18,7 @@ returns table (
 )
 language plpgsql
 set lock_timeout = 1000
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 as $$
 #variable_conflict use_column

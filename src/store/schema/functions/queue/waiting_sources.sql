@@ -3,8 +3,6 @@ create or replace function inbox.waiting_sources(queue_name text)
 returns setof text
 language plpgsql stable
 set enable_seqscan = off
-set enable_bitmapscan = off
-set jit = off
 as $$
 begin
   return query

@@ -3,9 +3,7 @@
 create or replace function inbox.with_work(queue_names text[], from_marks bool)
 returns setof text
 language plpgsql
-set jit = off
 set enable_seqscan = off
-set enable_bitmapscan = off
 set plan_cache_mode = force_generic_plan
 as $$
 declare

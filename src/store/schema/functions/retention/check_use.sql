@@ -7,7 +7,6 @@ create or replace function inbox.check_use(
 )
 returns record
 language plpgsql
-set jit = off
 as $$
 declare
   current_copy text := inbox.copy_name();

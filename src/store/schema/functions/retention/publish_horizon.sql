@@ -3,7 +3,6 @@
 create or replace function inbox.publish_horizon()
 returns void
 language plpgsql
-set jit = off
 as $$
 declare
   wanted bigint;

@@ -2,7 +2,6 @@
 create or replace function inbox.raise_mark()
 returns bigint
 language plpgsql
-set jit = off
 as $$
 declare
   published constant bigint := pg_catalog.pg_sequence_last_value('inbox.horizon_mark'::regclass);

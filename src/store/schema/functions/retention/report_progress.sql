@@ -5,7 +5,6 @@ create or replace function inbox.report_progress(
 )
 returns void
 language plpgsql
-set jit = off
 as $$
 declare
   -- Not later than the report was sent, so that waiting for a lock makes nothing look younger.

@@ -4,7 +4,6 @@
 create or replace function inbox.report_use(consumer_name text, keep_ms float8, from_queue bool)
 returns tstzrange
 language plpgsql
-set jit = off
 as $$
 declare
   endless constant bigint := 9223372036854775807;

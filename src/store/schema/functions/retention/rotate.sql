@@ -4,7 +4,7 @@ create or replace function inbox.rotate(window_ms bigint, skew_ms bigint, not_af
 returns text
 language plpgsql
 set enable_seqscan = off
-set jit = off
+set enable_bitmapscan to default
 as $$
 declare
   guard record;
