@@ -154,6 +154,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       missesRow: false,
       keepsNothing: false,
       readsPageToken: false,
+      looksUp: false,
       producerAlias: false,
       keyFrom: false,
       producerFunction: false,

@@ -87,7 +87,7 @@ export const keptHistories: ReadonlyMap<number, Kept> = new Map<number, Kept>([
     // Requests with an Idempotency-Key meet a broken handler, a kill and an outage, and come again.
     1400101,
     {
-      setup: { ...ofRequests, idempotencyKey: true },
+      setup: { ...ofRequests, idempotencyKey: true, looksUp: true },
       steps: numbered("send", "send", "handler", "send", "kill", "send", "outage", "send", "redrive"),
     },
   ],

@@ -28,6 +28,8 @@ export interface Setup {
   readonly redirects?: boolean;
   /** Whether the handler reads a header that `keepHeaders` lists. Only with the webhook `vendor`. */
   readonly readsPageToken?: boolean;
+  /** Whether `verify` and `principal` ask the database. Only with the webhook `function`, or with `idempotencyKey`. */
+  readonly looksUp?: boolean;
   /** Whether the format's `producer` is a function. */
   readonly producerFunction?: boolean;
   /** Whether the format gives the producer another name, for which it has an alias. */
@@ -168,6 +170,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
       chance("storesWebhooks", 0.6) && others.includes("http") && webhook !== "github" && !keepsNothing,
     keepsNothing,
     readsPageToken: isNewest && isOwnSender && webhook === "vendor" && chance("readsPageToken", 0.6),
+    looksUp: isNewest && isOwnSender && webhook === "function" && chance("looksUp", 0.6),
     producerAlias: isNewest && chance("producerAlias", 0.3),
     keyFrom: isNewest && chance("keyFrom", 0.3),
     producerFunction: isNewest && chance("producerFunction", 0.3),

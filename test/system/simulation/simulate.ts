@@ -14,6 +14,7 @@ import { saveStandstill } from "./standstill.ts";
 import type { Journal } from "./world/journal.ts";
 import { decide } from "./world/operator.ts";
 import { setPause } from "./world/pause.ts";
+import { decidePayouts } from "./world/payouts.ts";
 import { sendOfOneKey, sendSound } from "./world/producer.ts";
 import { remembered } from "./world/remembered.ts";
 import { leftOver, settle, waitingIds } from "./world/settle.ts";
@@ -94,6 +95,7 @@ async function play(world: World): Promise<void> {
   await sendByEachWay();
   await world.eventually("everything drains, and a healthy system reports nothing", async () => {
     await settle(world);
+    if (plan.setup.ownRoutes === true) await decidePayouts(world);
     const decided = await decide(world, random, true);
     // By name, because other entries are progress, and the same ones are not.
     const names = decided.map(({ row }) => row.messageId ?? row.code).sort();

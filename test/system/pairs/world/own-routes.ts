@@ -22,7 +22,7 @@ const texts = ["sent", "refused", "expired"] as const;
 
 /** 0.13.0 has no result routes. */
 const effectResult = Reflect.get(product, "effectResult") as typeof product.effectResult | undefined;
-const payouts = effectResult === undefined ? [] : ["paid", "withdrawn"];
+const payouts = effectResult === undefined ? [] : ["paid", "withdrawn", "late"];
 
 /** The payload of a reminder. It is due at `notBefore`, if that is set. */
 interface Reminder {
@@ -91,7 +91,7 @@ async function remind(world: World, message: Message): Promise<unknown> {
   return sql`insert into public.followed (id) values (${message.id})`;
 }
 
-/** While the other event still holds letters back, another program requests a reminder for each new key, three texts and two payouts. */
+/** While the other event still holds letters back, another program requests a reminder for each new key, three texts and three payouts. */
 async function request(world: World): Promise<void> {
   const { journal } = world;
   const notBefore = new Date(Date.now() + delayMs);
@@ -116,6 +116,7 @@ async function request(world: World): Promise<void> {
         id,
         tenant,
         json: {},
+        ...(id === "late" && { lifetimeMs: 0 }),
         isCancelled: id === "withdrawn",
       })),
       ...texts.map((id) => ({
@@ -150,7 +151,7 @@ async function check(world: World): Promise<void> {
     .flatMap(({ id }) => (id.startsWith("payout ") ? id : []))
     .sort()
     .join();
-  if (payouts.length > 0 && fates !== "payout paid: tr_1,payout withdrawn: cancelled")
+  if (payouts.length > 0 && fates !== "payout late: expired,payout paid: tr_1,payout withdrawn: cancelled")
     oracle.fail("each effect has one result", `reported: ${fates}`);
 }
 

@@ -1,7 +1,8 @@
-// Two payouts get no clear answer. The provider has only one of them, and the operator records that.
+// Two payouts get no clear answer. The provider has only one of them, and the operator records that. A third is refused, and discarded.
 import { setTimeout as sleep } from "node:timers/promises";
 import * as product from "transactional-inbox";
-import { sql, type ConsumerDefinition } from "transactional-inbox";
+import { refused, sql, type ConsumerDefinition } from "transactional-inbox";
+import type { Effect } from "transactional-inbox/relay";
 import { outages, type Event } from "../lists/entry.ts";
 import { moduleFor } from "./commands.ts";
 import type { World } from "./world.ts";
@@ -13,7 +14,17 @@ export const payouts = "doubtful-payouts";
 const answers: Readonly<Record<string, readonly string[]>> = {
   paid: ["--arrived", "--result", '{"id":"po_1"}'],
   lost: ["--not-arrived"],
+  refused: ["--not-arrived"],
 };
+
+/** An answer that is not valid sends an effect to quarantine at once. */
+const deliver = ({ id }: Effect) =>
+  id === "refused" ? refused(new Error("There is no such account.")) : ("perhaps" as never);
+
+const resultsIn = async ({ database }: World): Promise<string[]> =>
+  (await database.rows<{ id: string }>("select id from followed where id like 'payout %' order by id")).map(
+    ({ id }) => id,
+  );
 
 /** What the service has in a case with the event `settle`. */
 export const payoutsOf = (): Required<Pick<ConsumerDefinition, "routes" | "destinations">> => ({
@@ -31,11 +42,10 @@ export const payoutsOf = (): Required<Pick<ConsumerDefinition, "routes" | "desti
       },
     },
   },
-  // An answer that is not valid sends an effect to quarantine at once.
-  destinations: { [payouts]: { resultRoute: "payout-settled", deliver: () => "perhaps" as never } },
+  destinations: { [payouts]: { resultRoute: "payout-settled", deliver } },
 });
 
-/** Settles the payouts that are in quarantine. */
+/** Settles or discards the payouts that are in quarantine. */
 export async function settlePayouts(world: World): Promise<void> {
   const { operator, oracle } = world;
   const schema = world.schemas.at(-1)!;
@@ -47,8 +57,17 @@ export async function settlePayouts(world: World): Promise<void> {
     module,
     ...(world.has("many-schemas") ? ["--schema", schema] : []),
   ];
+  // The results are read first, so an entry that is open now was open then too.
+  const results = await resultsIn(world);
   const entries = await (await operator.admin(schema)).listQuarantine({ destination: payouts });
-  for (const { id, messageId = "" } of entries) {
+  for (const { id, messageId = "", code, error } of entries) {
+    if (results.some((result) => result.startsWith(`payout ${messageId} `)))
+      oracle.fail("each effect has one result", `${messageId} has a result while it is in quarantine`);
+    // A crash can put the refused payout in doubt too.
+    if (messageId === "refused" && code !== "crashed" && !error.includes("may have arrived")) {
+      await operator.run("quarantine", "discard", id, ...options);
+      continue;
+    }
     if ((await operator.run("quarantine", "discard", id, ...options)).code === 0)
       oracle.fail("the product refuses what it must", `${messageId} was discarded without an answer`);
     await operator.run("quarantine", "settle", id, ...answers[messageId]!, ...options);
@@ -59,17 +78,14 @@ export const settling: Event = {
   async command(world) {
     if (world.journal.spans.some(({ event, to }) => to === Infinity && outages.includes(event))) return;
     const effects = Object.keys(answers).map((id) => ({ destination: payouts, id, json: {} }));
-    await requestElsewhere(world, effects, { destinations: { [payouts]: () => "perhaps" as never } });
+    await requestElsewhere(world, effects, { destinations: { [payouts]: deliver } });
     // The operator settles what comes later when the doctor says so.
     await sleep(2_000);
     await settlePayouts(world);
   },
-  async finally({ database, oracle }) {
-    const rows = await database.rows<{ id: string }>(
-      "select id from followed where id like 'payout %' order by id",
-    );
-    const booked = rows.map(({ id }) => id).join();
-    if (booked !== "payout lost discarded -,payout paid sent po_1")
-      oracle.fail("each unsent effect is reported once", `the settled payouts are: ${booked}`);
+  async finally(world) {
+    const booked = (await resultsIn(world)).join();
+    if (booked !== "payout lost discarded -,payout paid sent po_1,payout refused discarded -")
+      world.oracle.fail("each effect has one result", `the settled payouts are: ${booked}`);
   },
 };

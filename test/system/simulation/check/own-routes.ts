@@ -19,18 +19,20 @@ export async function noteEnds({ database, journal }: World): Promise<void> {
     journal.ends.set(end.row, endName(end));
 }
 
-/** Judges the reminders, the results of their payouts, and the reports of unsent effects. Call it when nothing waits any more. */
+/** Judges the reminders, the results of payouts, and the reports of unsent effects. Call it when nothing waits any more. */
 export async function checkOwnRoutes(world: World): Promise<void> {
   const { journal, database } = world;
   await noteEnds(world);
   const runs = Map.groupBy(await database.followed(), ({ name }) => name);
   const bookings = (await database.bookings()).filter(({ by }) => by === consumer);
+  for (const [id, fate] of journal.payouts) {
+    const names = [...runs.keys()].filter((name) => name.startsWith(`${id} is `));
+    const got = names.flatMap((name) => runs.get(name)!.map(() => name)).join(", ") || "nothing";
+    const owed = fate === undefined ? "nothing" : `${id} is ${fate}`;
+    journal.expect("each effect has one result", got === owed, `${id} owes ${owed}, and has sent: ${got}`);
+    for (const name of names) runs.delete(name);
+  }
   for (const { id, dueAt, earlier } of journal.reminders) {
-    for (const fate of [`${id}-paid is paid as ${id}-paid`, `${id}-wrong is cancelled`]) {
-      const times = runs.get(fate)?.length ?? 0;
-      journal.expect("each effect has one result", times === 1, `"${fate}" has come ${times} times`);
-      runs.delete(fate);
-    }
     const [run, ...more] = runs.get(id) ?? [];
     runs.delete(id);
     const once = "a reminder runs once, when it is due";

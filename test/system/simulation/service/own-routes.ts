@@ -37,8 +37,21 @@ export function ownRoutesOf({
   };
 }
 
+/** The type of a payout. */
+export type PayoutKind =
+  "paid" | "wrong" | "late" | "refused" | "paid-in-doubt" | "lost-in-doubt" | "postponed";
+
 /** The destinations that need these routes. */
 export const ownDestinationsOf = ({ core }: Application["product"]): ConsumerDefinition["destinations"] => ({
   remind: { route: "remind" },
-  payouts: { resultRoute: "settled", deliver: ({ id }) => core.sent({ of: id }) },
+  payouts: {
+    resultRoute: "settled",
+    deliver({ id, type = "" }) {
+      // An answer that is not valid leaves an effect in doubt, and sends it to quarantine at once.
+      if (type.endsWith("-in-doubt")) return "perhaps" as never;
+      return type === "refused"
+        ? core.refused(new Error("There is no such account."))
+        : core.sent({ of: id });
+    },
+  },
 });

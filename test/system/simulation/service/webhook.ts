@@ -1,5 +1,6 @@
 import { createHmac } from "node:crypto";
 import type { Format, Webhook } from "transactional-inbox";
+import type { ArrivedRequest } from "transactional-inbox/http";
 import { credential, pageHeader, storeAfterMs, type Body } from "../protocol.ts";
 import type { Product } from "../release.ts";
 import type { Setup } from "../setup.ts";
@@ -10,8 +11,8 @@ const secret = "the secret of the simulation";
 const signatureHeader = "x-hub-signature-256";
 
 /** Signs a body as GitHub does. */
-const signatureOf = (body: string | Uint8Array): string =>
-  `sha256=${createHmac("sha256", secret).update(body).digest("hex")}`;
+const signatureOf = (body: string | Uint8Array, key = secret): string =>
+  `sha256=${createHmac("sha256", key).update(body).digest("hex")}`;
 
 /** The headers of all senders for a message. `signed` is the body that they sign. */
 export const headersOf = (id: string | undefined, signed: string): Record<string, string> => ({
@@ -23,8 +24,10 @@ export const headersOf = (id: string | undefined, signed: string): Record<string
   ...(id === undefined ? {} : { "x-github-delivery": id, "x-shopify-webhook-id": id, "idempotency-key": id }),
 });
 
-const isGenuine = ({ headers, body }: { readonly headers: Headers; readonly body: Uint8Array }): boolean =>
-  headers.get(signatureHeader) === signatureOf(body);
+const isGenuine = (
+  { headers, body }: { readonly headers: Headers; readonly body: Uint8Array },
+  key = secret,
+): boolean => headers.get(signatureHeader) === signatureOf(body, key);
 
 function assertGenuine(request: Parameters<typeof isGenuine>[0]): void {
   if (!isGenuine(request)) throw new Error("The signature is wrong.");
@@ -71,9 +74,20 @@ function readingOf(product: Product, setup: Setup): Reading {
   const format = formatOf(product, setup);
   const tenant = setup.tenants.length === 0 ? {} : { tenantFrom: { path: "/tenant" } };
   const keepFailed = setup.keepsNothing !== true;
+  /** With `looksUp`, the value takes the way through the database that a stored secret or caller would. */
+  const lookUp = async ({ query }: ArrivedRequest, value: string): Promise<string> =>
+    (await query<{ value: string }>(product.core.sql`select ${value}::text as value`)).rows[0]!.value;
+  const verify =
+    setup.looksUp === true
+      ? async (request: ArrivedRequest) => isGenuine(request, await lookUp(request, secret))
+      : (request: ArrivedRequest) => isGenuine(request);
   if (setup.idempotencyKey === true) {
-    const principal = () => ({ tenant: "", producer: partsOf(setup).producer });
-    return { format: "idempotency-key", webhook: { verify: isGenuine, principal } };
+    const { producer } = partsOf(setup);
+    const principal = async (request: ArrivedRequest) => ({
+      tenant: "",
+      producer: setup.looksUp === true ? await lookUp(request, producer) : producer,
+    });
+    return { format: "idempotency-key", webhook: { verify, principal } };
   }
   switch (setup.webhook) {
     case "unsigned":
@@ -81,7 +95,7 @@ function readingOf(product: Product, setup: Setup): Reading {
     case "function":
       return {
         format: setup.times === "zoneless" ? format : listOf(product, setup),
-        webhook: { verify: isGenuine, keepFailed },
+        webhook: { verify, keepFailed },
       };
     case "vendor":
       return { format, webhook: { verify: product.http.unlessThrows(assertGenuine), keepFailed } };

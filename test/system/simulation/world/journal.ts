@@ -128,6 +128,8 @@ export class Journal {
   readonly requested: EffectBody[] = [];
   /** The reminders that it has requested, each with the messages of its key that were acknowledged and not booked then. */
   readonly reminders: { id: string; dueAt: number; earlier: readonly string[] }[] = [];
+  /** What the result route must get for each payout. `undefined`: nothing, because it has no fate yet. */
+  readonly payouts = new Map<string, string | undefined>();
   /** The `endName` of each time that an effect has gone to quarantine or expired, by the row that tells of it. */
   readonly ends = new Map<string, string>();
   /** The messages after which it has named an effect. */

@@ -36,6 +36,8 @@ export async function openEntries(world: World): Promise<Entry[]> {
     noteLate(world.journal, rows);
     for (const row of rows) {
       if (row.consumer !== undefined && !isOurs(row.consumer)) continue;
+      // See payouts.ts.
+      if (row.destination === "payouts") continue;
       const name = `${schema} ${row.id}`;
       const entry = entries.get(name) ?? (await examine(world, schema, row));
       if (entry !== undefined) found.push(entries.getOrInsert(name, entry));
