@@ -2,6 +2,7 @@ import { addNotes, notesOf } from "../../message/create-message.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
 import type { Arrival } from "../../message/stored-webhook.ts";
 import type { Unapplied } from "../../store/queue/unapplied.ts";
+import type { Answer } from "../../store/ledger/responses.ts";
 import type { Processed } from "../../message/outcome.ts";
 import type { Failure, Refused } from "../failure/failure.ts";
 import type { OpenRequest } from "./open-request.ts";
@@ -14,6 +15,13 @@ export interface WebhookLine {
   readonly giveWay: () => void;
   /** Set for a request with one webhook, which is stored if it fails. */
   readonly request: OpenRequest | undefined;
+}
+
+/** What another consumer has said when a handler gave it its message, as the recipe for a rename does. */
+export interface PassedOn {
+  readonly outcome: Processed["outcome"];
+  /** Finds the response that this consumer has stored. It takes a connection, so call it after the handler's transaction. */
+  readonly findAnswer: () => Promise<Answer | undefined>;
 }
 
 /**
@@ -51,6 +59,9 @@ export class RequestState {
   isIgnored = false;
   /** How the last try to store it has ended. */
   storing: Processed | undefined;
+
+  /** Set by `processInTransaction`, under the name of its consumer. */
+  passedOn: Map<string, PassedOn> | undefined;
 }
 
 /** Returns the state of a message that came by HTTP. */

@@ -59,7 +59,7 @@ const eraseHistorySql = eraseHistory(`e.digest ${among("$1")} and e.headers is n
    and (e.outcome <> 'applied' or ${hexOf("e.digest")} || encode(e.fingerprint, 'hex') ${among("$4", "text")}
         or ${hexOf("e.digest")} not in (select left(a, 32) from unnest($4::text::text[]) a))`);
 
-/** By primary key. A duplicate request then gets the answer of a message without a response. */
+/** By primary key. A repeat then gets 410 if it has an Idempotency-Key. A webhook is acknowledged. */
 const eraseResponseSql = `delete from inbox.response r where r.digest ${among("$1")} returning 1`;
 
 /** By attempt_digest. A repair may have changed the message's digest, and a failure that does not count has none. */

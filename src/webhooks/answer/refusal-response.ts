@@ -59,7 +59,8 @@ async function refusalOf(
   return status === undefined ? undefined : refusedWith(status);
 }
 
-const refusedWith = (status: number): Response =>
+/** The response to a message that has not been applied. */
+export const refusedWith = (status: number): Response =>
   status === 304
     ? new Response(null, { status })
     : problemResponse({ status, code: "not-applied", title: "The message has not been applied." });
