@@ -3,6 +3,7 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { ignore, InboxError, invalidOption } from "../errors.ts";
 import { schemasOfType } from "../inbox/handlers/by-type.ts";
 import { ignoresType } from "../inbox/handlers/ignoring.ts";
+import { descentOf } from "../message/descent.ts";
 import { describeIssues } from "../message/schema.ts";
 import { showValue } from "../util/show-value.ts";
 import { isEffectResult } from "../relay/effect-result.ts";
@@ -37,9 +38,16 @@ export function checkRouteNames(definition: ConsumerDefinition, destination: Des
 }
 
 /** A handler returns money on what this route gets, so nothing but the fate of an effect may reach it. */
-function checkResultRoute({ routes, destinations = {} }: ConsumerDefinition, name: string): void {
+function checkResultRoute(definition: ConsumerDefinition, name: string): void {
+  const { name: consumer, routes, destinations = {} } = definition;
   const { validate, webhook, handler } = routes[name]!;
   const refuse = (why: string): InboxError => invalidOption(`The route ${name} is a resultRoute, so ${why}`);
+  const descent = descentOf(consumer);
+  if (descent?.version !== undefined)
+    throw refuse(
+      "its consumer cannot have a version in its name. Versions share their effects, and only one of them would get each result. " +
+        `Use name: "${descent.name}", handlerVersion: "${descent.version}". If "${consumer}" has run already, rename it as docs/operations/adopting.md says.`,
+    );
   if (!isEffectResult(validate))
     throw refuse("it must check its messages. Add this to the route: validate: effectResult(schema).");
   if (webhook !== undefined) throw refuse("it cannot have a webhook. Give that a route of its own.");

@@ -9,7 +9,7 @@ import { effectResult, endedEffect, sent, type ConsumerDefinition, type Message 
 import { leftIn } from "../history/erase-support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { gate, until } from "../support/wait.ts";
-import { ann, define } from "./later.ts";
+import { ann, billing, define } from "./later.ts";
 import { payouts } from "./payouts.ts";
 
 const bank = { destination: "bank" };
@@ -243,6 +243,32 @@ describe("a result route", { concurrency: 4 }, () => {
     assert.equal(await kept(), 3);
     const { code, stderr } = await it.inbox("erase --consumer shop jane --producer web");
     assert.deepEqual([code, await kept(), await leftIn(it.pool, iban)], [0, 0, []], stderr);
+  });
+
+  test("a cancel sends the message for an effect that was requested before the option was added", async (t) => {
+    const it = await billing(t, { destinations: { bank: { deliver: () => sent() } } });
+    await it.send({ ...bank, id: "early" });
+    const fates: unknown[] = [];
+    const settled = { validate: effectResult(), handler: (one: Message) => void fates.push(one.json()) };
+    const destinations = { bank: { deliver: () => sent(), resultRoute: "settled" } };
+    const next = it.closing(define({ ...it.definition, routes: { settled }, destinations }));
+    await it.inTransaction((tx) => next.outbox.cancel(tx, { ...bank, id: "early" }));
+    await next.runDue({ timeLimitMs: 60_000 });
+    assert.deepEqual(fates, [{ ...bank, id: "early", key: null, outcome: "cancelled" }]);
+  });
+
+  test("a version of a projection cannot have one, and the rename that the error advises gets its results", async (t) => {
+    const first = await billing(t, { name: "pay@1", destinations: { bank: { deliver: () => sent() } } });
+    await first.send({ ...bank, id: "paid" });
+    const fates: unknown[] = [];
+    const settled = { validate: effectResult(), handler: ({ id }: Message) => void fates.push(id) };
+    const destinations = { bank: { deliver: () => sent(), resultRoute: "settled" } };
+    const next = { ...first.definition, routes: { settled }, destinations };
+    assert.throws(() => define({ ...next, name: "pay@2" }), /Use name: "pay", handlerVersion: "2"/);
+    define({ ...next, name: "pay@eu" });
+    const renamed = { name: "pay", formerConsumer: "pay@1", outbox: { producer: "pay@1" } };
+    await first.closing(define({ ...next, ...renamed })).runDue({ timeLimitMs: 60_000 });
+    assert.deepEqual(fates, ["paid"]);
   });
 
   test("a route that could get anything but a fate is refused at the start", () => {
