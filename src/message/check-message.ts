@@ -13,6 +13,8 @@ export type MessageCandidate = { readonly [Field in keyof MessageInput]?: unknow
 export interface Fault {
   readonly code: RejectionCode;
   readonly text: string;
+  /** Set if the format's `keyFrom` has failed. */
+  readonly isOfKeyFrom?: true | undefined;
 }
 
 function checkName(name: string, value: unknown, limit: number): Fault | undefined {

@@ -60,7 +60,12 @@ export interface Message<Data = unknown> extends Identity {
 /** A delivery that cannot become a message. It keeps everything that came, for quarantine. */
 export interface RejectedMessage {
   /** Why it cannot be processed. */
-  readonly rejected: { readonly code: RejectionCode; readonly text: string };
+  readonly rejected: {
+    readonly code: RejectionCode;
+    readonly text: string;
+    /** Set if the format's `keyFrom` has failed. */
+    readonly isOfKeyFrom?: true | undefined;
+  };
   /** The parts of the identity that could be read. Unchecked: they may hold anything. */
   readonly identity: { readonly tenant?: unknown; readonly producer?: unknown; readonly id?: unknown };
   /** The key that orders it among others, if it has one. */

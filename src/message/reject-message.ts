@@ -6,6 +6,7 @@ export interface Rejection {
   readonly code: RejectionCode;
   /** Says what is wrong. Values from outside must be shown with `showValue`. */
   readonly text: string;
+  readonly isOfKeyFrom?: true | undefined;
   readonly identity?: RejectedMessage["identity"] | undefined;
   readonly key?: string | undefined;
   readonly type?: string | undefined;
@@ -18,7 +19,11 @@ const noHeaders: Readonly<Record<string, string>> = Object.freeze({});
 
 /** Creates a rejected message. */
 export const rejectMessage = (rejection: Rejection): RejectedMessage => ({
-  rejected: { code: rejection.code, text: rejection.text },
+  rejected: {
+    code: rejection.code,
+    text: rejection.text,
+    ...(rejection.isOfKeyFrom && { isOfKeyFrom: true }),
+  },
   identity: rejection.identity ?? {},
   key: rejection.key,
   type: rejection.type,

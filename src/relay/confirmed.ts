@@ -5,7 +5,7 @@ import { isError } from "../util/is-error.ts";
 import { isThenable } from "../util/is-thenable.ts";
 import { again, doubtful, freeingKey, isAnswer, isSent, unproven, type Answer } from "./answer.ts";
 import { readBody, statusOf } from "./client-response.ts";
-import { answerOfError } from "./failure.ts";
+import { answerOfError, type ErrorReading } from "./failure.ts";
 import { hidesRefusedEntries, type Answered } from "./refused-entries.ts";
 
 /** A program may mean one of these as "it was done before", so the effect is not sent again. */
@@ -27,13 +27,18 @@ const onPurpose = "If that status means success, return sent() without the respo
 const reportedFailure =
   "The function returned sent(result), but the result reports an error. Throw that error. If it means success, return sent() without the result.";
 
+/** The call that has returned an answer. */
+export interface Confirming extends ErrorReading {
+  /** From `bodyDeadline`. */
+  readonly bodyUntil: number;
+}
+
 /**
  * Looks into the result of `sent(result)`. Waits for a call that is still running, and does not take a failed response or a reported error for success.
- * `bodyUntil` comes from `bodyDeadline`.
  */
 export async function confirmed(
   answer: Answer,
-  bodyUntil: number,
+  call: Confirming,
   answered: Answered = { sent: 1, unsent: 0 },
 ): Promise<Answer> {
   if (!isSent(answer) || answer.result === undefined) return answer;
@@ -42,16 +47,16 @@ export async function confirmed(
     if (Array.isArray(result) && result.some(isThenable)) result = await Promise.all(result);
     else if (isThenable(result)) result = await result;
   } catch (error) {
-    return answerOfError(error);
+    return answerOfError(error, call);
   }
-  if (isAnswer(result)) return confirmed(result, bodyUntil, answered);
+  if (isAnswer(result)) return confirmed(result, call, answered);
   const isFulfilled = (one: unknown): boolean => property(one, "status") === "fulfilled";
   const parts = [result].flat().map((one) => (isFulfilled(one) ? property(one, "value") : one));
   const failed = parts.find((one) => failedStatusOf(one) !== undefined);
   if (failed === undefined) {
     const responses = parts.filter((one): one is object => statusOf(one) !== undefined);
     const failedBodies = await Promise.all(
-      responses.map(async (one) => bodyReportsFailure(statusOf(one)!, await readBody(one, bodyUntil))),
+      responses.map(async (one) => bodyReportsFailure(statusOf(one)!, await readBody(one, call.bodyUntil))),
     );
     if (parts.some(reportsFailure) || failedBodies.includes(true) || hidesRefusedEntries(parts, answered))
       return freeingKey(doubtful(reportedFailure));

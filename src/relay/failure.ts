@@ -1,5 +1,5 @@
 import { causes, codeOf, isPermanent, readable } from "../errors.ts";
-import { again, isAgain, isAnswer, refused, unproven, type Answer } from "./answer.ts";
+import { again, isAnswer, refused, unproven, type Answer } from "./answer.ts";
 
 /** The effect certainly did not arrive: no connection was made. */
 const neverArrived = new Set([
@@ -35,22 +35,21 @@ const unclear = new Set([
   "ABORT_ERR",
 ]);
 
-/** True in a failure which shows only that the last request of a call has not arrived. */
-export const ofLastRequest: unique symbol = Symbol.for("transactional-inbox.of-last-request") as never;
-
-/**
- * Returns an answer as a `resultRoute` must take it, which returns money on "not arrived". Before its connection was refused, a client
- * may have made the same request once already, and a function may have made another one.
- */
-export const withoutGuess = (answer: Answer): Answer =>
-  isAgain(answer) && Reflect.get(answer, ofLastRequest) === true ? unproven(answer) : answer;
+/** How to read an error. */
+export interface ErrorReading {
+  /**
+   * Whether a failed connection shows only that the last request of the call has not arrived. A client may have made the same request
+   * once already, and a function may have made another one. Set it for a `resultRoute`, which returns money on "not arrived".
+   */
+  readonly ofLastRequest?: boolean | undefined;
+}
 
 /**
  * What an error of a destination means. A PermanentError refuses the effect. Errors of the network are the destination's fault, and
  * ambiguous if the effect may have arrived. Any other error is the fault of the effect, and ambiguous too: a provider's client
  * throws for a 500, and a function may throw after its request has succeeded.
  */
-export function answerOfError(error: unknown): Answer {
+export function answerOfError(error: unknown, { ofLastRequest = false }: ErrorReading = {}): Answer {
   const thrown = readable(error);
   if (isAnswer(thrown)) return thrown;
   if (isPermanent(thrown)) return refused(thrown);
@@ -58,10 +57,10 @@ export function answerOfError(error: unknown): Answer {
     const code = codeOf(link);
     // The cause of a route's failed call says nothing about the requests that the destination has made before.
     if (code === "deliver-again") break;
-    if (neverArrived.has(code))
-      return Object.assign(again(thrown, { fault: "destination" }), {
-        [ofLastRequest]: code !== "provider-missing",
-      });
+    if (neverArrived.has(code)) {
+      const failure = again(thrown, { fault: "destination" });
+      return ofLastRequest && code !== "provider-missing" ? unproven(failure) : failure;
+    }
     const name = link instanceof Error ? link.name : "";
     if (unclear.has(code) || name === "AbortError" || name === "TimeoutError")
       return again(thrown, { fault: "destination", ambiguous: true });

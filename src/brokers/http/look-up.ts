@@ -7,7 +7,7 @@ import { WatchedQuery } from "../../message/watched-query.ts";
 import { showValue } from "../../util/show-value.ts";
 import { isAgain, isAnswer, refused, type Answer } from "../../relay/answer.ts";
 import { namedByTenant, type Effect } from "../../relay/effect.ts";
-import { answerOfError, ofLastRequest } from "../../relay/failure.ts";
+import { answerOfError } from "../../relay/failure.ts";
 import { isThenable } from "../../util/is-thenable.ts";
 import { race } from "../../util/within.ts";
 
@@ -44,9 +44,7 @@ export async function lookUp<Found>(
 function failed(error: unknown): Answer {
   if (error instanceof InboxError && !error.retryable) return refused(error);
   const answer = answerOfError(error);
-  return isAgain(answer)
-    ? Object.assign({ ...answer, ambiguous: false }, { [ofLastRequest]: false })
-    : answer;
+  return isAgain(answer) ? { ...answer, ambiguous: false } : answer;
 }
 
 /**
@@ -56,19 +54,25 @@ function failed(error: unknown): Answer {
 export function recipientByUrl(
   url: (effect: Effect, context: LookupContext) => unknown,
 ): (effect: Effect) => string {
-  // A function that takes the context waits for a query.
-  let isAsync = url.length > 1;
+  let isAsync = false;
   let hasWarned = false;
+  // A function that asks for `query` is stopped there, so that it never sees a query fail.
+  const withoutQuery: LookupContext = {
+    get query(): never {
+      isAsync = true;
+      throw new Error("A recipient is named without a query.");
+    },
+  };
   return (effect) => {
     if (!isAsync) {
       try {
-        const given = url(effect, new WatchedQuery());
+        const given = url(effect, withoutQuery);
         if (!isThenable(given)) return `${new URL(String(given)).origin} ${effect.tenant}`.trimEnd();
         isAsync = true;
         void Promise.resolve(given).catch(ignore);
       } catch {
         // The attempt meets the same error, and reports it.
-        return effect.tenant;
+        if (!isAsync) return effect.tenant;
       }
     }
     if (effect.tenant === "" && !hasWarned) {

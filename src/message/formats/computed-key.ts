@@ -3,7 +3,6 @@ import { isThenable } from "../../util/is-thenable.ts";
 import type { Fault } from "../check-message.ts";
 import { errorToStore } from "../error-text.ts";
 import { isRejected, type Message, type Received } from "../message.ts";
-import { fault } from "./format.ts";
 import { eventIn } from "./modes.ts";
 
 /** Computes a key. As a method, it also accepts a function whose `event` has a type of your own. */
@@ -11,16 +10,16 @@ export type KeyFrom<Event = unknown> = {
   keyFrom(event: Event, message: Message): string | number | bigint | null | undefined;
 }["keyFrom"];
 
-const prefix = "The format's keyFrom ";
-
 /** The code is `malformed`, because a retry of such an entry reads the delivery again, and so computes its key again. */
-const keyFault = (text: string): Fault => fault("malformed", `${prefix}${text}`);
+const keyFault = (text: string): Fault => ({
+  code: "malformed",
+  text: `The format's keyFrom ${text}`,
+  isOfKeyFrom: true,
+});
 
 /** Returns the reason if a message is rejected because `keyFrom` has failed. */
 export const keyFaultOf = (received: Received | undefined): string | undefined =>
-  received && isRejected(received) && received.rejected.text.startsWith(prefix)
-    ? received.rejected.text
-    : undefined;
+  received && isRejected(received) && received.rejected.isOfKeyFrom ? received.rejected.text : undefined;
 
 /** Returns what `keyFrom` makes of a message, or else the key that the message has. Never throws. */
 export function computedKey(keyFrom: KeyFrom, message: Message): string | undefined | Fault {
