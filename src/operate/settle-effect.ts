@@ -39,12 +39,21 @@ export const isInDoubt = async (
 ): Promise<boolean> =>
   destination !== undefined && code !== "effect-conflict" && (await mayHaveArrived(store, id));
 
-/** Resolves with the entry if it can be settled like this. No error quotes the result. */
+/** An entry that can be settled. */
+export interface CheckedSettlement {
+  readonly entry: QuarantineRow;
+  /** Ends the entry's effect as sent or as discarded, and resolves with the decision's id. Rejects if someone has decided meanwhile. */
+  readonly settle: (decider: Decider) => Promise<string>;
+}
+
+/** Rejects unless the entry can be settled like this. No error quotes the result. */
 export async function checkSettlement(
   store: StoreCore,
   id: string,
-  { arrived, resultJson }: Settlement,
-): Promise<QuarantineRow> {
+  given: Settlement,
+): Promise<CheckedSettlement> {
+  const { arrived } = given;
+  const resultJson = given.resultJson?.trim();
   if (resultJson !== undefined) {
     if (!arrived) throw invalidOption("Only an effect that has arrived can have a result.");
     if (Buffer.byteLength(resultJson) > maxResultBytes)
@@ -55,7 +64,11 @@ export async function checkSettlement(
   const [entry] = await listQuarantine(store, { ids: [id], status: "all" });
   if (entry === undefined) throw entryMissing(id);
   if (entry.status !== "open") throw alreadyDecided(entry);
-  if (await isInDoubt(store, entry)) return entry;
+  if (await isInDoubt(store, entry))
+    return {
+      entry,
+      settle: async (decider) => settleEntry(store, id, { arrived, resultJson }, checkedDecider(decider)),
+    };
   const what = entry.destination === undefined ? "is a message, not an effect" : "cannot have arrived";
   throw new InboxError(
     "decision-needs",
@@ -63,15 +76,10 @@ export async function checkSettlement(
   );
 }
 
-/** Ends the effect of an entry as sent or as discarded, and resolves with the decision's id. */
-export async function settleEffect(
+/** Checks and settles in one step, for a caller that knows the decider already. */
+export const settleEffect = async (
   store: StoreCore,
   id: string,
-  { arrived, resultJson }: Settlement,
+  settlement: Settlement,
   decider: Decider,
-): Promise<string> {
-  const who = checkedDecider(decider);
-  const settlement = { arrived, resultJson: resultJson?.trim() };
-  await checkSettlement(store, id, settlement);
-  return settleEntry(store, id, settlement, who);
-}
+): Promise<string> => (await checkSettlement(store, id, settlement)).settle(decider);

@@ -110,7 +110,7 @@ const decideCommand = (io: Io, verb: keyof typeof about, description: string): C
           encoded > 0 && encodedText(encoded),
           unanswered.length > 0 && unansweredText(work.kind, unanswered.length),
         ]);
-        if (options.dryRun) return previewMany(work, filter, encoded + unanswered.length);
+        if (options.dryRun) return previewMany(work, filter, { encoded, unanswered: unanswered.length });
         // --late asks for the late messages only.
         const left = work.kind === "retry" ? await countNotRetryable(admin, filter) : 0;
         await decideMatching(work, filter, new Set(unanswered));
@@ -148,14 +148,15 @@ async function previewEach({ io, admin, store, kind, options }: Work, ids: reado
 async function previewMany(
   { io, admin, kind, options }: Work,
   filter: QuarantineFilter,
-  leftOut: number,
+  { encoded, unanswered }: Readonly<Record<"encoded" | "unanswered", number>>,
 ): Promise<void> {
-  const entries = await admin.countQuarantine(filter, kind, { notArrived: options.notArrived });
+  const fitting = await admin.countQuarantine(filter, kind, { notArrived: true });
+  const entries = Math.max(fitting - unanswered, 0);
   const groups = await admin.groupQuarantine(filter, 1_000);
   if (options.json) io.print(JSON.stringify({ entries, groups }));
   else if (groups.length > 0) io.print(tableWithTexts(groups, withRoute(groups, groupCells)));
   io.say(`${matches(entries)}.${entries === 0 ? "" : ` To decide about them, add --expected ${entries}.`}`);
-  const left = groups.reduce((sum, { count }) => sum + count, 0) - entries - leftOut;
+  const left = groups.reduce((sum, { count }) => sum + count, 0) - entries - encoded - unanswered;
   if (left > 0) io.say(notRetryableText(left));
 }
 

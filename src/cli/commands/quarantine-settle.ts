@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { checkSettlement, settleEffect } from "../../operate/settle-effect.ts";
+import { checkSettlement } from "../../operate/settle-effect.ts";
 import { showValue } from "../../util/show-value.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";
@@ -40,10 +40,9 @@ export const quarantineSettleCommand = (io: Io): Command =>
         throw new UsageError("--result needs --arrived.");
       const settlement = { arrived: options.arrived === true, resultJson: options.result };
       return withStore(io, options, async ({ store }) => {
-        const { messageId, destination } = await checkSettlement(store, id, settlement);
-        const decision = options.dryRun
-          ? undefined
-          : await settleEffect(store, id, settlement, await deciderOf(io, options));
+        const { entry, settle } = await checkSettlement(store, id, settlement);
+        const { messageId, destination } = entry;
+        const decision = options.dryRun ? undefined : await settle(await deciderOf(io, options));
         const outcome = settlement.arrived ? "sent" : "discarded";
         if (options.json) io.print(JSON.stringify({ id, decision, destination, messageId, outcome }));
         const effect = `the effect ${showValue(messageId, 200)} to ${showValue(destination)}`;
