@@ -84,6 +84,23 @@ test("a message that went to quarantine has arrived: one receipt, for every copy
   assert.equal((await quarantined()).length, 1);
 });
 
+test("with keepFailed: false, only an applied message gets a receipt, and nothing is stored", async (t) => {
+  let trouble: (() => unknown) | undefined;
+  const { send, quarantined, effects } = await as4(t, {
+    keepFailed: false,
+    handler: (message, context) => (trouble ? (trouble() as never) : record(message, context)),
+  });
+  const failures = Array.from({ length: 7 }, () => [() => assert.fail("a bad release"), 500] as const);
+  for (const [one, expected] of [...failures, [() => quarantine("unknown agreement"), 422] as const]) {
+    trouble = one;
+    const { status, body } = await send({ headers: soap, body: userMessage });
+    assert.deepEqual([status, body.includes("Receipt")], [expected, false]);
+  }
+  trouble = undefined;
+  assert.match((await send({ headers: soap, body: userMessage })).body.toString(), /<eb:Receipt>/);
+  assert.deepEqual([await quarantined(), await effects()], [[], { [id]: 1 }]);
+});
+
 test("an id that comes with another content gets an error signal, not the receipt of the other message", async (t) => {
   const { send, quarantined, effects } = await as4(t);
   await send({ headers: soap, body: userMessage });

@@ -5,7 +5,7 @@ import { createServer, type IncomingHttpHeaders } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test, type TestContext } from "node:test";
 import { sent } from "../../../src/index.ts";
-import { httpDestination, webhookDestination, type Destination } from "../../../src/relay.ts";
+import { httpDestination, sqsDestination, webhookDestination, type Destination } from "../../../src/relay.ts";
 import { secret } from "../../consumer/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { payouts } from "../quarantine/payouts.ts";
@@ -43,6 +43,26 @@ for (const [name, [make, fields]] of Object.entries(kinds))
         keys.map(({ value }) => value),
       );
     }
+  });
+
+for (const queue of ["payouts.fifo", "payouts"])
+  test(`with the SQS queue ${queue}, explain has the deduplication id that the client got, if any`, async (t) => {
+    const got: { Id: string; MessageDeduplicationId?: string }[] = [];
+    const client = {
+      async send({ input }: { input: { Entries: typeof got } }) {
+        got.push(...input.Entries);
+        return { Successful: input.Entries.map(({ Id }) => ({ Id, MessageId: Id })) };
+      },
+    };
+    const via = () => sqsDestination({ client, queueUrl: `http://127.0.0.1/1/${queue}` });
+    const { request, run, admin } = await payouts(t, { declared: { via } });
+    await request("po/1", { tenant: "acme", key: "seller" });
+    await run();
+    const value = got[0]!.MessageDeduplicationId;
+    assert.deepEqual(
+      (await admin.explain({ id: "po/1" }))[0]!.idempotencyKeys,
+      queue.endsWith(".fifo") ? [{ field: "MessageDeduplicationId", value }] : [],
+    );
   });
 
 test("for a deliver function, explain shows the digest that it got, and no other key", async (t) => {
