@@ -1,4 +1,4 @@
-import type { Explanation } from "../operate/explain.ts";
+import { isRuledOut, type Explanation } from "../operate/explain.ts";
 import type { AttemptRow } from "../store/explain/find-traces.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 import { html, type Html } from "./html.ts";
@@ -39,6 +39,7 @@ export function lifeOf(visit: Visit, one: Explanation): readonly Moment[] {
     ...(requestedAt === undefined ? at(ledger?.storedAt ?? waiting?.storedAt, "Received and stored") : []),
     ...attempts.map((attempt) => ({
       ...attempted(attempt, canceller),
+      ...(isRuledOut(one, attempt) && { what: "No clear answer, and later recorded as not arrived" }),
       ...(resent.includes(attempt) && { what: "Delivered again" }),
     })),
     ...quarantined.flatMap((row) => [failed(visit, row), ...decided(row)]),

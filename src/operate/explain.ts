@@ -9,6 +9,7 @@ import {
   findTraces,
   historyNames,
   mostFound,
+  type AttemptRow,
   type IdentityFilter,
   type TraceName,
   type Traces,
@@ -130,6 +131,10 @@ export const errorPlaceOf = ({ attempts, quarantined, waiting }: Explanation): s
   [...attempts, ...quarantined.map((row) => ({ ...row, at: row.lastFailedAt }))]
     .sort((a, b) => a.at.getTime() - b.at.getTime())
     .findLast(({ errorPlace }) => errorPlace !== undefined)?.errorPlace;
+
+/** Whether an attempt of an effect had no clear answer, and an operator has since recorded that it did not arrive. See `endDoubt`. */
+export const isRuledOut = ({ destination }: Explanation, { outcome, code }: AttemptRow): boolean =>
+  destination !== undefined && outcome === "failed" && (code === "not-arrived" || code === "crashed");
 
 /** Whether it counts as applied only because a copy was ignored. */
 export const isOnlyIgnored = ({ state, ledger, ignoredAt, history = [] }: Explanation): boolean =>

@@ -3,6 +3,7 @@ import {
   errorPlaceOf,
   isDerivedEffectId,
   isOnlyIgnored,
+  isRuledOut,
   resendTexts,
   waitsOnlyForPause,
   type Explanation,
@@ -77,7 +78,7 @@ export function explanationLines(
     [one.state === "superseded" ? "superseded" : "applied", ledger?.processedAt],
     ["handler version", ledger?.handlerVersion || undefined],
     ["log", one.log && `${one.log.log}, applied up to ${one.log.applied ?? "nothing"}`],
-    ...one.attempts.slice(-10).map((attempt) => ["attempt", attemptLine(attempt)] as const),
+    ...one.attempts.slice(-10).map((attempt) => ["attempt", attemptLine(one, attempt)] as const),
     ...one.suspectedBy.map(
       ({ workerId, running }) =>
         ["run by", `worker ${workerId}, which ${running ? "is running" : "died"}`] as const,
@@ -141,7 +142,9 @@ const historyFacts = (row: ShownHistory<AnyOutcome>): readonly Fact[] => [
 
 const short = (text: string): string => cell(text, 200);
 
-function attemptLine({ at, outcome, code, error, status, tookMs }: AttemptRow): string {
+function attemptLine(one: Explanation, attempt: AttemptRow): string {
+  const { at, code, error, status, tookMs } = attempt;
+  const outcome = isRuledOut(one, attempt) ? "ambiguous until an operator answered" : attempt.outcome;
   if (code === "cancelled") return `${at.toISOString()} cancelled`;
   if (code === "settled") return `${at.toISOString()} sent, as an operator has recorded`;
   if (code === "renewed") return `${at.toISOString()} expired, and was given a new lifetime`;

@@ -18,7 +18,7 @@ import { hasProducer, hasValue, soughtProducer, soughtValue } from "../decoded-v
 export interface AttemptRow {
   /** When it was recorded. */
   readonly at: Date;
-  /** `ambiguous`: the destination did not answer, so the effect is sent again under the same id. */
+  /** `ambiguous`: the destination did not answer, so the effect is sent again under the same id. It becomes `failed`, with the code `not-arrived`, if an operator discards the effect as not arrived. */
   readonly outcome: "failed" | "sent" | "ambiguous" | "rejected" | "expired";
   /** The code of its failure, if it failed. */
   readonly code: string | undefined;
