@@ -7,7 +7,13 @@ import { test, type TestContext } from "node:test";
 import pg from "pg";
 import postgresJs from "postgres";
 import { defineConsumer, formats, sql, subscribe, type Query } from "../../../src/index.ts";
-import { httpDestination, webhookDestination, type WebhookEndpoint } from "../../../src/relay.ts";
+import {
+  httpDestination,
+  webhookDestination,
+  type Effect,
+  type HttpDestinationOptions,
+  type WebhookEndpoint,
+} from "../../../src/relay.ts";
 import { createTestKit } from "../../../src/testing.ts";
 import { message, quietly, secret, shop } from "../../consumer/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
@@ -114,6 +120,20 @@ test("an effect whose lookup has failed has not arrived, and is not discarded if
   await place.pool.query(table);
   await place.retryAll();
   await until(() => paths.length);
+});
+
+test("the host names the recipient unless url asks for query, however many parameters it has", () => {
+  const recipientOf = (url: HttpDestinationOptions["url"]) =>
+    httpDestination({ url }).recipientOf!({ tenant: "acme" } as Effect);
+  const url = "http://127.0.0.1/";
+  assert.equal(
+    recipientOf((_effect, _context) => url),
+    "http://127.0.0.1 acme",
+  );
+  assert.equal(
+    recipientOf((...given) => given[1].query("select").then(() => url)),
+    "acme",
+  );
 });
 
 test("in the test kit, principal, url and secret read the kit's database", async (t) => {
