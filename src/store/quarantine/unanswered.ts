@@ -103,7 +103,8 @@ export const lockEntry = (tx: Connection, id: string): Promise<unknown> => tx.ro
 
 /** Entries by their primary key or their decision, and attempts by attempt_digest. */
 const endDoubtSql = `
-update inbox.attempt a set outcome = case when a.code = 'cancelled' then 'rejected' else 'failed' end, result = 'not accepted'
+update inbox.attempt a set outcome = case when a.code = 'cancelled' then 'rejected' else 'failed' end, result = 'not accepted',
+       code = case when a.code in ('cancelled', 'crashed', 'renewed') then a.code else 'not-arrived' end
   from (select q.digest, q.position from inbox.quarantine q
          where q.status = 'open' and starts_with(q.queue, '>') and (q.id = $1::text::bigint or q.decision_id = $2::text::bigint) offset 0) e
  where a.digest = any (array[e.digest]) and coalesce(a.position, e.position) = e.position and inbox.is_unclear(a.outcome, a.code, a.result)`;

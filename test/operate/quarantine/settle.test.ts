@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test, type TestContext } from "node:test";
 import { z } from "zod";
-import { doctor, effectResult, effectResults, refused } from "../../../src/index.ts";
+import { again, doctor, effectResult, effectResults, refused } from "../../../src/index.ts";
 import { ann, formNamed, payouts, timeout } from "./payouts.ts";
 
 const iban = "DE89370400440532013000";
@@ -58,6 +58,19 @@ test("an effect that has not arrived is discarded, and is no longer in doubt", a
   const [one] = await admin.explain({ id: "payout" });
   assert.deepEqual([calls, one!.state, one!.effectHistory![0]!.mayHaveArrived], [[], "discarded", false]);
   assert.deepEqual((await admin.decisions())[0]!.subject, { id, notArrived: true });
+});
+
+test("explain tells an attempt that an operator has ruled out from one that has failed by itself", async (t) => {
+  const { failed, inbox, admin } = await payouts(t);
+  await admin.settle(await failed("settled", timeout), { arrived: false }, ann);
+  await admin.decide("discard", await failed("discarded", timeout), { ...ann, notArrived: true });
+  await admin.decide("discard", await failed("busy", () => again("busy")), { ...ann, notArrived: true });
+  for (const id of ["settled", "discarded"])
+    assert.match(
+      (await inbox(`explain ${id}`)).text,
+      /^attempt +\S+ ambiguous until an operator answered, not-arrived, .*timeout$/m,
+    );
+  assert.match((await inbox("explain busy")).text, /^attempt +\S+ failed, attempts-exhausted, .*busy$/m);
 });
 
 test("the result route gets each answer once, also if two operators answer at the same time", async (t) => {
