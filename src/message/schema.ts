@@ -59,36 +59,52 @@ function toValidation<Data>(
   if (!result.issues) return { ok: true, data: result.value };
   const issues = describeIssues(result.issues, input);
   const text = `The payload of message ${showValue(message.id)} of ${showValue(message.producer)} does not fit the schema: ${issues.join("; ")}`;
-  const listed = result.issues.slice(0, maxIssues).map((issue) => readIssue(issue, input));
+  const listed = firstOf(result.issues, maxIssues).map((issue) => readIssue(issue, input));
   return { ok: false, error: new InvalidPayload(text, listed), issues };
 }
 
 /** Says what a schema has found, shortened and without the values of `input`. */
 export function describeIssues(all: readonly StandardSchemaV1.Issue[], input: unknown): readonly string[] {
-  const issues = all.slice(0, maxIssues).map((issue) => describeIssue(readIssue(issue, input)));
+  const issues = firstOf(all, maxIssues).map((issue) => describeIssue(readIssue(issue, input)));
   const more = all.length - issues.length;
   return more > 0 ? [...issues, `and ${more} more`] : issues;
 }
 
-/** Removes the value that a schema quotes. It is payload, which errors must not contain. */
+/** Where Zod, Valibot and ArkType say what they have found. */
+const foundPart = /(\breceived:? |\(was )(.*)/is;
+const typeName =
+  /^(?:an? )?(?:string|number|integer|float|nan|bigint|boolean|object|array|date|null|undefined|missing)\)?$/i;
+
+/** Masks whatever follows "received" or "(was", unless it only names a type. It is payload, which errors must not contain. */
+const withoutFound = (message: string): string =>
+  message.replace(foundPart, (whole, lead: string, found: string) =>
+    typeName.test(found) ? whole : `${lead}***${lead.startsWith("(") ? ")" : ""}`,
+  );
+
+/** Masks a value that a message quotes anywhere else. A very short one could be part of a word or a limit, so it stays. */
 function withoutValue(message: string, value: unknown): string {
-  if (typeof value !== "string" && typeof value !== "number") return message;
-  const quoted = JSON.stringify(value);
-  // A shorter value could be part of a word or a limit, so it goes only where Valibot and ArkType put it.
-  if (quoted.length < 4)
-    return message.replace(new RegExp(`(?<=received |\\(was )${RegExp.escape(quoted)}(?=\\)?$)`), "***");
-  return message.replaceAll(quoted, "***").replaceAll(`'${value}'`, "***");
+  const quoted = typeof value === "string" || typeof value === "number" ? JSON.stringify(value) : "";
+  return quoted.length < 4
+    ? message
+    : message.replaceAll(quoted, "***").replaceAll(`'${String(value)}'`, "***");
 }
 
 function readIssue(issue: StandardSchemaV1.Issue, input: unknown): Issue {
-  const keys = (issue.path ?? []).slice(0, 32).map((part) => (typeof part === "object" ? part.key : part));
-  // Valibot quotes a value as its pipe has changed it, and gives that as `input`.
-  const values = [keys.map(String).reduce(property, input), property(issue, "input")];
+  const keys = firstOf(issue.path ?? [], 32).map((part) => (typeof part === "object" ? part.key : part));
+  // A schema may have changed the value. Valibot gives the new one as `input`, and ArkType as `data`.
+  const values = [
+    keys.map(String).reduce(property, input),
+    property(issue, "input"),
+    property(issue, "data"),
+  ];
   return {
     path: keys.map((key) => (typeof key === "number" ? key : shortened(String(key)))),
-    message: shortened(values.reduce<string>((text, value) => withoutValue(text, value), issue.message)),
+    message: shortened(withoutFound(values.reduce<string>(withoutValue, issue.message))),
   };
 }
+
+/** Returns a plain array. `slice` would keep ArkType's subclass, whose `toJSON` fails for other items. */
+const firstOf = <Item>(list: readonly Item[], count: number): Item[] => list.values().take(count).toArray();
 
 const describeIssue = ({ path, message }: Issue): string =>
   printable(shortened(path.length === 0 ? message : `${path.join(".")}: ${message}`));

@@ -132,6 +132,32 @@ test("an issue does not quote a value that the schema has changed before its che
   assert.doesNotMatch(answer + logged.join(), /secret@x/i);
 });
 
+test("issues in a subclass of Array get 422, and say of what was received only its type", async (t) => {
+  class List<Item> extends Array<Item> {
+    toJSON(): never {
+      throw new TypeError("Only the schema's own items can be written.");
+    }
+  }
+  const texts = [
+    ['Invalid email: Received "a"b\\\nsecret"', "Invalid email: Received ***"],
+    ["Expected >5 but received 3", "Expected >5 but received ***"],
+    ["Expected a code, received secret", "Expected a code, received ***"],
+    ['must be valid (was {"pw":"secret (was null)"})', "must be valid (was ***)"],
+    ["must be a string (was a number)", "must be a string (was a number)"],
+    ["Expected string but received Object", "Expected string but received Object"],
+  ] as const;
+  const issues = List.from(texts, ([message]) => ({ message, path: List.from(["to"]) }));
+  const validate = { "~standard": { version: 1, vendor: "test", validate: () => ({ issues }) } } as const;
+  const { send, logged } = await requests(t, { ...api(), validate });
+  const response = await send("1", { to: "x" });
+  assert.equal(response.status, 422);
+  assert.deepEqual(
+    ((await response.json()) as { issues: unknown }).issues,
+    texts.map(([, message]) => ({ path: ["to"], message })),
+  );
+  assert.doesNotMatch(logged.join(), /secret/);
+});
+
 test("a request that is in quarantine gets 409, and after a retry the response that was committed", async (t) => {
   const { own, state, status, retryAll, runDue, admin } = await requests(t, api());
   state.trouble = () => quarantine("no");
