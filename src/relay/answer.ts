@@ -134,6 +134,12 @@ export const doubtful = (why: string): Doubtful => ({
   [inDoubt]: true,
 });
 
+/** The same failure, but of an effect that may have arrived. */
+export function withDoubt(answer: Answer): Answer {
+  if (isRefused(answer)) return Object.assign({ [inDoubt]: true }, answer);
+  return isAgain(answer) && !answer.ambiguous ? unproven(answer) : answer;
+}
+
 /** The effect goes to quarantine, and later effects with its key go on, whatever `afterRefusal` says. */
 export const freeingKey = (refusal: Refused): Refused => Object.assign({ goesOn: true }, refusal);
 

@@ -7,6 +7,9 @@ import { hasRequest, readBody, resultText, statusOf } from "./client-response.ts
 /** Names the number of bytes that a destination must read of a response, in its context. Missing: the usual beginning is enough. */
 export const resultBytes: unique symbol = Symbol.for("transactional-inbox.result-bytes") as never;
 
+/** Whether the context of a call is that of a destination with a `resultRoute`, which returns money on "not arrived". */
+export const hasResultRoute = (context: object): boolean => resultBytes in context;
+
 const bodyMark = Symbol.for("transactional-inbox.result-is-body");
 
 /** Marks an answer whose result is the text of a response, so that JSON in it counts as JSON. */

@@ -1,16 +1,17 @@
 import { InboxError, invalidOption } from "../../errors.ts";
 import { addsHeaders, lostCredential } from "../../message/credential-headers.ts";
 import { ownHidden, type Hidden } from "../../message/hidden.ts";
-import { again, isAnswer, isRefused, isSent, refused, type Answer } from "../../relay/answer.ts";
+import { again, isAnswer, isRefused, isSent, refused, withDoubt, type Answer } from "../../relay/answer.ts";
 import { bodyDeadline } from "../../relay/client-response.ts";
 import { bodyReportsFailure } from "../../relay/confirmed.ts";
 import { defaultTimeoutMs } from "../../relay/destination-settings.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
+import { answerOfError } from "../../relay/failure.ts";
 import { asOverLimit, sendFitting, traceLength } from "../../relay/fit-trace.ts";
 import { resultBytes, withBody } from "../../relay/kept-result.ts";
 import { withShortPause } from "../../relay/recipients.ts";
-import { lookUp, queryFor, recipientByUrl, type LookupContext } from "./look-up.ts";
+import { lookUp, lookupFailed, queryFor, recipientByUrl, type LookupContext } from "./look-up.ts";
 import { PrivateAddressError } from "./private-address.ts";
 import { readFailedBody, readStatus } from "./read-status.ts";
 import { keyReader, requestHeaders, signatureHeaders } from "./request-headers.ts";
@@ -77,7 +78,7 @@ export interface HttpDestinationOptions extends DeliveryOptions {
   readonly recipientOf?: ((effect: Effect) => string) | undefined;
   /** The method of each request. Default POST. */
   readonly method?: string | undefined;
-  /** Headers of every request. They replace headers of the effect, and their values are trimmed. A function is called for each request. */
+  /** Headers of every request. They replace headers of the effect, and their values are trimmed. A function is called for each request. If it throws, the effect has not arrived. */
   readonly headers?:
     | Readonly<Record<string, string>>
     | ((effect: Effect) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>)
@@ -111,7 +112,7 @@ export interface HttpDestinationOptions extends DeliveryOptions {
    *
    * @remarks
    * Without it, a 2xx counts as sent whatever its body says if that has over 16 KiB, or is still open at the timeout.
-   * Secrets of the request are masked in what it returns or throws.
+   * Secrets of the request are masked in what it returns or throws. With a `resultRoute`, any throw after a 2xx means that the effect may have arrived.
    */
   readonly judge?: ((answer: HttpAnswer, effect: Effect) => Answer | undefined) | undefined;
 }
@@ -239,15 +240,24 @@ export function sendOverHttp(options: HttpDestinationOptions, preset?: Preset): 
   }
 
   async function attempt(effect: Effect, target: Target, call: Call): Promise<Answer> {
+    let request: OutgoingRequest;
     try {
-      const request = await requestOf(effect, target, call);
+      request = await requestOf(effect, target, call);
+    } catch (error) {
+      return lookupFailed(error);
+    }
+    try {
       const answer = await send(request);
       const ofError = { request, body: answer.body, ids: [effect.id, effect.key ?? ""], isResult: false };
       let judged: Answer | undefined;
       try {
         judged = judge?.(answer, effect);
       } catch (error) {
-        throw withoutEcho({ error }, ofError).error;
+        const thrown = withoutEcho({ error }, ofError).error;
+        // Only a destination with a `resultRoute` has `bodyBytes`.
+        if (call.bodyBytes === undefined) throw thrown;
+        const failure = answerOfError(thrown, { ofLastRequest: true });
+        return answer.status < 300 ? withDoubt(failure) : failure;
       }
       const hasFailedBody = preset === undefined && bodyReportsFailure(answer.status, answer.body);
       const read = preset?.read ?? (hasFailedBody ? readFailedBody : readStatus);

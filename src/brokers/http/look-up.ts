@@ -35,13 +35,14 @@ export async function lookUp<Found>(
       return Promise.reject(Object.assign(new Error(text), { name: "TimeoutError" }));
     });
     // The function may have found nothing only because it has caught the error of its query.
-    return isAnswer(found) && watched.failure !== undefined ? failed(watched.failure) : found;
+    return isAnswer(found) && watched.failure !== undefined ? lookupFailed(watched.failure) : found;
   } catch (error) {
-    return failed(watched.failure ?? error);
+    return lookupFailed(watched.failure ?? error);
   }
 }
 
-function failed(error: unknown): Answer {
+/** The answer for an error that came before any request. */
+export function lookupFailed(error: unknown): Answer {
   if (error instanceof InboxError && !error.retryable) return refused(error);
   const answer = answerOfError(error);
   return isAgain(answer) ? { ...answer, ambiguous: false } : answer;

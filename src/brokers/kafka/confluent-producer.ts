@@ -110,7 +110,8 @@ async function start(module: ConfluentModule, config: ConfluentConfig, ended: ()
   const open = new Set<Slot>();
   producer.on("delivery-report", (error: unknown, { opaque: settle }: { readonly opaque?: Slot }) => {
     if (settle === undefined || !open.delete(settle)) return;
-    settle(error === null || error === undefined ? undefined : failureOf(error));
+    // librdkafka repeats requests, and its report does not say whether it has.
+    settle(error === null || error === undefined ? undefined : { ...failureOf(error), mayBeStored: true });
   });
   let lastSaid: unknown;
   producer.on("event.error", (error: ConfluentError) => {

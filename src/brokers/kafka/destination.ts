@@ -1,10 +1,11 @@
 import { ignore, InboxError, invalidOption } from "../../errors.ts";
 import { showValue } from "../../util/show-value.ts";
-import { again, refused, sent, type Answer } from "../../relay/answer.ts";
+import { again, refused, sent, withDoubt, type Answer } from "../../relay/answer.ts";
 import { brokerEvent, type PlainOption, type SourceOption } from "../../relay/cloud-event.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { overLimit, sendAllFitting } from "../../relay/fit-trace.ts";
+import { hasResultRoute } from "../../relay/kept-result.ts";
 import { answerWithin, within } from "../../util/within.ts";
 import { isTopic } from "./kafka-options.ts";
 import type { KafkaProducer, OutgoingRecord, SendFailure } from "./kafka-producer.ts";
@@ -63,7 +64,10 @@ export function kafkaDestination(options: KafkaDestinationOptions): Destination 
   }
   const topicOf = (effect: Effect): string => (typeof topic === "function" ? topic(effect) : topic);
 
-  async function sendBatch(effects: readonly Effect[]): Promise<readonly (Answer | undefined)[]> {
+  async function sendBatch(
+    effects: readonly Effect[],
+    context: object,
+  ): Promise<readonly (Answer | undefined)[]> {
     const answers = new Map<Effect, Answer>();
     const outgoing: Outgoing[] = [];
     const failedKeys = new Set<string | undefined>();
@@ -82,14 +86,19 @@ export function kafkaDestination(options: KafkaDestinationOptions): Destination 
       for (const { effect } of outgoing) answers.set(effect, again(error, { fault: "destination" }));
       return effects.map((effect) => answers.get(effect));
     }
-    for (const [effect, failure] of await sendInOrder(producer, outgoing, maxRequestBytes))
-      answers.set(effect, failure ? answerOf(failure, typeof topic === "function") : sent());
+    for (const [effect, failure] of await sendInOrder(producer, outgoing, maxRequestBytes)) {
+      const answer = failure ? answerOf(failure, typeof topic === "function") : sent();
+      answers.set(
+        effect,
+        failure && hasResultRoute(context) && mayFollowArrival(failure) ? withDoubt(answer) : answer,
+      );
+    }
     return effects.map((effect) => answers.get(effect));
   }
 
   return {
     ...repeatableAnyTime(options),
-    deliverBatch: (effects) => sendAllFitting(effects, sendBatch),
+    deliverBatch: (effects, context) => sendAllFitting(effects, (list) => sendBatch(list, context)),
     async close() {
       await within(producer.close(), connectTimeoutMs).catch(ignore);
     },
@@ -135,3 +144,7 @@ function answerOf({ error, kind }: SendFailure, effectChooses: boolean): Answer 
       return again(error, { fault: "destination", ambiguous: true });
   }
 }
+
+/** Whether another request can have delivered the record. One that is too large or invalid would have been refused each time. */
+const mayFollowArrival = ({ kind, mayBeStored }: SendFailure): boolean =>
+  mayBeStored === true && kind !== "too-large" && kind !== "invalid";

@@ -28,6 +28,8 @@ export interface SendFailure {
    * - `unclear`: the broker may have it.
    */
   readonly kind: "too-large" | "invalid" | "forbidden" | "no-topic" | "not-sent" | "behind" | "unclear";
+  /** Whether another request may have stored the record: an earlier one, or one to another broker. `kind` describes only the one that failed. */
+  readonly mayBeStored?: boolean | undefined;
 }
 
 /**

@@ -99,7 +99,8 @@ function replaceableProducer(start: () => Promise<Producer>): KafkaProducer {
     async send(records) {
       // Some partitions may have stored their records.
       const failure = await send(records);
-      return records.map(() => failure);
+      const ofEach = failure && records.length > 1 ? { ...failure, mayBeStored: true } : failure;
+      return records.map(() => ofEach);
     },
     async close() {
       const last = shared;

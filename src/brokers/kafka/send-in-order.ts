@@ -20,7 +20,7 @@ export async function sendInOrder(
   const results = new Map<Effect, SendFailure | undefined>();
   const stuck = new Set<string | undefined>();
 
-  async function send(given: readonly Outgoing[]): Promise<void> {
+  async function send(given: readonly Outgoing[], mayBeStored = false): Promise<void> {
     const list = given.filter(({ effect: { key } }) => key === undefined || !stuck.has(key));
     if (list.length === 0) return;
     const failures = await producer.send(list.map(({ record }) => record));
@@ -32,11 +32,13 @@ export async function sendInOrder(
       const failure = failures[i];
       if (again.includes(one)) continue;
       if (failure !== undefined) stuck.add(one.effect.key);
-      if (failure?.kind !== "behind") results.set(one.effect, failure);
+      if (failure?.kind !== "behind")
+        results.set(one.effect, failure && mayBeStored ? { ...failure, mayBeStored } : failure);
     }
     const half = Math.ceil(again.length / 2);
-    await send(again.slice(0, half));
-    await send(again.slice(half));
+    const isInDoubt = mayBeStored || failures.some((failure) => failure?.mayBeStored === true);
+    await send(again.slice(0, half), isInDoubt);
+    await send(again.slice(half), isInDoubt);
   }
 
   for (const wave of wavesOf(all)) {

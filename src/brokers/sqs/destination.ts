@@ -1,11 +1,21 @@
-import { again, isSent, refused, sent, unproven, type Answer } from "../../relay/answer.ts";
+import {
+  again,
+  isAgain,
+  isSent,
+  refused,
+  sent,
+  unproven,
+  withDoubt,
+  type Answer,
+} from "../../relay/answer.ts";
 import type { PlainOption } from "../../relay/cloud-event.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { fitTrace, overLimit, sendAllFitting } from "../../relay/fit-trace.ts";
+import { hasResultRoute } from "../../relay/kept-result.ts";
 import { GroupOrder, type Grouped } from "../group-order.ts";
 import { isFifoName } from "./raw-message.ts";
-import { errorName, isNetwork, isTurnedAway } from "./sdk-error.ts";
+import { errorName, isNetwork, isTurnedAway, wasRepeated } from "./sdk-error.ts";
 import { connectSqs, notAnswered, type SentEntry, type SqsApi, type SqsClient } from "./sqs-api.ts";
 import { sqsEntry, type SizedEntry } from "./sqs-entry.ts";
 import { checkQueue } from "./sqs-options.ts";
@@ -35,6 +45,13 @@ interface Item extends SizedEntry, Grouped {
   readonly index: number;
 }
 
+/** One call of the relay. */
+interface Call {
+  readonly signal: AbortSignal;
+  /** Whether a failure of a request that the SDK has repeated leaves the effect in doubt. */
+  readonly doubtsRepeats: boolean;
+}
+
 const mostEntries = 10;
 
 /**
@@ -57,10 +74,7 @@ export function sqsDestination(options: SqsDestinationOptions): Destination {
   const fifo = isFifoName(checkQueue(client, queueUrl));
   let connecting: Promise<SqsApi> | undefined;
 
-  async function sendBatch(
-    effects: readonly Effect[],
-    signal: AbortSignal,
-  ): Promise<readonly (Answer | undefined)[]> {
+  async function sendBatch(effects: readonly Effect[], call: Call): Promise<readonly (Answer | undefined)[]> {
     const { answers, items } = prepare(effects, fifo, options);
     const api = await (connecting ??= connectSqs(client, queueUrl));
     const keys = new GroupOrder<Item>();
@@ -68,7 +82,7 @@ export function sqsDestination(options: SqsDestinationOptions): Destination {
     const sendAll = async (): Promise<void> => {
       while (ready.length > 0) {
         const batch = takeBatch(ready, requestBytes);
-        const given = await send(api, batch, signal);
+        const given = await send(api, batch, call);
         for (const [i, item] of batch.entries()) {
           const answer = given[i]!;
           answers[item.index] = answer;
@@ -84,7 +98,10 @@ export function sqsDestination(options: SqsDestinationOptions): Destination {
   return {
     ...repeatableAnyTime(options),
     ...sendsKeyAs(() => (fifo ? "sqs" : "none")),
-    deliverBatch: (effects, { signal }) => sendAllFitting(effects, (list) => sendBatch(list, signal)),
+    deliverBatch(effects, context) {
+      const call = { signal: context.signal, doubtsRepeats: hasResultRoute(context) };
+      return sendAllFitting(effects, (list) => sendBatch(list, call));
+    },
   };
 }
 
@@ -123,16 +140,20 @@ function takeBatch(ready: Item[], mostBytes: number): readonly Item[] {
 // The request was refused because of a message in it.
 const aboutMessages = /TooLong|^Invalid(?:Message|Parameter|Attribute)/;
 
-async function send(api: SqsApi, items: readonly Item[], signal: AbortSignal): Promise<readonly Answer[]> {
+async function send(api: SqsApi, items: readonly Item[], call: Call): Promise<readonly Answer[]> {
+  // SQS would have refused a wrong message each time, so such a refusal holds for all requests.
+  const ofAllRequests = (answer: Answer, isRepeat: boolean): Answer =>
+    call.doubtsRepeats && isRepeat && isAgain(answer) ? withDoubt(answer) : answer;
   try {
     const entries = items.map(({ entry }) => entry);
-    return (await api.send(entries, signal)).map(answerOf);
+    return (await api.send(entries, call.signal)).map((one) => ofAllRequests(answerOf(one), one.isRepeat));
   } catch (error) {
     const name = errorName(error);
-    if (!aboutMessages.test(name)) return items.map(() => requestFailed(name));
+    if (!aboutMessages.test(name))
+      return items.map(() => ofAllRequests(requestFailed(name), wasRepeated(error)));
     if (items.length === 1) return [overLimit(new Error(`SQS refused the message: ${name}.`))];
     // Alone, each message shows whether it is the wrong one.
-    const alone = await Promise.all(items.map((item) => send(api, [item], signal)));
+    const alone = await Promise.all(items.map((item) => send(api, [item], call)));
     return alone.flat();
   }
 }

@@ -1,4 +1,5 @@
 import { codeOf, causes } from "../../errors.ts";
+import { property } from "../../message/property.ts";
 
 const mostCharacters = 80;
 
@@ -15,6 +16,10 @@ export function errorName(error: unknown): string {
   const text = name === "" || name === "Error" ? codeOf(error) || "Error" : name;
   return text.replace(/[^\w.-]/g, "?").slice(0, mostCharacters);
 }
+
+/** Whether the SDK has made more than one request for this error or response. Either says nothing about the earlier ones. */
+export const wasRepeated = (outcome: unknown): boolean =>
+  Number(property(property(outcome, "$metadata"), "attempts")) > 1;
 
 /** Whether the queue does not exist. */
 export const isMissingQueue = (name: string): boolean =>

@@ -1,6 +1,7 @@
 import type * as Sdk from "@aws-sdk/client-sqs";
 import { InboxError } from "../../errors.ts";
 import type { RawMessage } from "./raw-message.ts";
+import { wasRepeated } from "./sdk-error.ts";
 import type { SqsEntry } from "./sqs-entry.ts";
 
 /** An `SQSClient` or `SQS` of `@aws-sdk/client-sqs`, or anything else that sends its commands. */
@@ -19,6 +20,8 @@ export interface EntryFailure {
 export interface SentEntry {
   readonly failure: EntryFailure | undefined;
   readonly messageId: string | undefined;
+  /** Whether the SDK has sent it before, within the same call. */
+  readonly isRepeat: boolean;
 }
 
 export interface ReceiveOptions {
@@ -100,7 +103,8 @@ export async function connectSqs(client: SqsClient, queueUrl: string): Promise<S
       const answer = await call<BatchAnswer>(client, command, { timeoutMs: undefined, signal });
       const ids = new Map(answer.Successful?.map(({ Id, MessageId }) => [Id, MessageId]));
       const failures = failuresIn(entries.length, answer);
-      return failures.map((failure, i) => ({ failure, messageId: ids.get(String(i)) }));
+      const isRepeat = wasRepeated(answer);
+      return failures.map((failure, i) => ({ failure, messageId: ids.get(String(i)), isRepeat }));
     },
   };
 }
