@@ -30,6 +30,13 @@ export interface Sent {
   readonly status?: number;
 }
 
+/** What the forms of a page depend on. */
+interface Forms {
+  readonly sent: Sent | undefined;
+  /** Whether settling is the only decision that can end the entry. */
+  readonly mustBeSettled: boolean;
+}
+
 /** One entry: its payload, what is known about it, and the form that decides. */
 export async function entry(visit: Visit, id: string, sent?: Sent): Promise<Page> {
   const shown = await visit.admin.show(id);
@@ -37,6 +44,7 @@ export async function entry(visit: Visit, id: string, sent?: Sent): Promise<Page
   const { consumer, destination, messageId, code, error, status } = shown;
   const fate = await fateOf(visit.store, id);
   const name = messageId === undefined ? `Entry ${id}` : shownId({ ...shown, id: messageId }, 100);
+  const mustBeSettled = fate?.mustBeSettled === true;
   return {
     title: name,
     tab: "problems",
@@ -51,11 +59,11 @@ ${sent?.alert}
 <div class="split"><div class="stack">
 ${fate?.is === "undecided" && (await otherPayload(visit, shown))}
 ${repairPart(shown, fate)}
-${payloadPart(visit, shown, sent)}
+${payloadPart(visit, shown, { sent, mustBeSettled })}
 ${sent?.diff !== undefined && diffTable("What you changed", sent.diff, ["As it arrived", "As you wrote it"])}
 ${sent?.tried && dryRunResult(sent.tried)}
 </div>
-<aside class="stack">${status === "open" ? await decidePart(visit, shown, sent) : decisionPanel(visit, shown)}${entryFacts(visit, shown)}</aside></div>`,
+<aside class="stack">${status === "open" ? await decidePart(visit, shown, { sent, mustBeSettled }) : decisionPanel(visit, shown)}${entryFacts(visit, shown)}</aside></div>`,
   };
 }
 
@@ -82,7 +90,7 @@ async function otherPayload({ admin, now, ...visit }: Visit, shown: ShownEntry):
   ]);
 }
 
-function payloadPart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): Html {
+function payloadPart(visit: Visit, shown: ShownEntry, { sent, mustBeSettled }: Forms): Html {
   const { id, status, body } = shown;
   const command = commandLine(visit, ["quarantine", "show", id, "--payload"], { module: "…" });
   const heading = bar(status === "repaired" ? "Payload as it arrived" : "Payload", command);
@@ -90,7 +98,7 @@ function payloadPart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): H
     return html`<section>${bar("Payload")}${empty("The payload is gone.", "It was processed, or deleted.")}</section>`;
   const { payload } = body;
   const text = editable(payload);
-  if (text === undefined || status !== "open" || visit.me.may !== "decide")
+  if (text === undefined || status !== "open" || mustBeSettled || visit.me.may !== "decide")
     return html`<section>${heading}${payloadView(payload)}</section>`;
   const edited = sent?.form.get("payload")?.replaceAll("\r\n", "\n") ?? text;
   return html`<section>${bar(html`<label for="payload">Payload to retry with</label>`, command)}
@@ -99,7 +107,7 @@ ${exact(edited)}</textarea>
 <div class="bar under"><p class="dim" id="hidden">${/"\*\*\*\d*:\//.test(text) && "A placeholder that begins with *** keeps its hidden value. Leave its text as it is, and move it with its item."}</p></div></section>`;
 }
 
-async function decidePart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): Promise<Html> {
+async function decidePart(visit: Visit, shown: ShownEntry, { sent, mustBeSettled }: Forms): Promise<Html> {
   const { store, me } = visit;
   const { id, route, code, key, messageId, producer } = shown;
   const behind = key === undefined ? 0 : await countBehind(store, id, mostBehind + 1);
@@ -108,6 +116,7 @@ async function decidePart(visit: Visit, shown: ShownEntry, sent: Sent | undefine
     html`<p class="dim">${counted(behind, "later message", mostBehind)} with the key ${short(key ?? "", 60)} ${behind === 1 ? "waits" : "wait"} for this, and ${behind === 1 ? "follows" : "follow"} in order.</p>`;
   if (me.may !== "decide")
     return html`<section class="panel"><h2>It needs a decision</h2>${waits}<p class="dim">You can read here, but not decide.</p></section>`;
+  if (mustBeSettled) return html`${settleForms(visit, id, sent?.form)}${waits}`;
   const canRepair = isOwn(store.hidden, shown);
   const input = (label: string, name: string, usual = ""): Html =>
     html`<label>${label} <input name="${name}" value="${exact(sent?.form.get(name) ?? usual)}"${name === "why" && html` required`} maxlength="4096" autocomplete="off"></label>`;

@@ -12,8 +12,8 @@ export function settleForms(visit: Visit, id: string, refused: URLSearchParams |
     const action = link(visit, `entry/${id}`);
     return html`<details${isRefused && html` open`}><summary>${label}</summary>${decisionForm(visit, { action, kind, label, about, command, why, isInner: true })}</details>`;
   };
-  const result = html`<p>The effect counts as sent.</p>
-<label>Result as JSON, if there is one <input name="result" value="${exact(refused?.get("result") ?? "")}" autocomplete="off" spellcheck="false"></label>`;
+  const result = html`<p>The effect counts as sent. If the destination has a result route, that route expects the result.</p>
+<label>Result as JSON <input name="result" value="${exact(refused?.get("result") ?? "")}" autocomplete="off" spellcheck="false"></label>`;
   return html`<section class="panel" aria-labelledby="settle-title"><h2 id="settle-title">Settle</h2>
 <p>Record what the destination says. Either answer is final, and the destination's result route gets it, if there is one.</p>
 ${form("arrived", "Settle as arrived", result)}

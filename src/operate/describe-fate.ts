@@ -25,6 +25,11 @@ export function describeFate(
   const paused = pause && `It waits for ${pauseEnd(pause)}.`;
   switch (fate.is) {
     case "undecided":
+      if (fate.mustBeSettled === true)
+        return {
+          state: "Cancelled or expired",
+          detail: "It is not sent again, but it may have arrived. Ask the destination, and settle it.",
+        };
       return fate.isPastLifetime
         ? { state: "Past its lifetime", detail: `A retry lets it expire unsent. ${renewAdvice}` }
         : undefined;

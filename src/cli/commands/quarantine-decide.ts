@@ -177,12 +177,17 @@ async function decideEach({ io, admin, store, kind, options }: Work, ids: readon
     try {
       // First, because a message that is applied no longer has a route.
       const [{ route } = {}] = await listQuarantine(store, { ids: [id], status: "all" });
-      const expires = kind !== "discard" && isRowId(id) && (await fateOf(store, id))?.isPastLifetime === true;
+      const fate = kind !== "discard" && isRowId(id) ? await fateOf(store, id) : undefined;
+      const expires = fate?.isPastLifetime === true;
       const decision = await admin.decide(kind, id, decider);
       if (options.json) io.print(JSON.stringify({ id, decision, kind, route }));
       const which = `Entry ${printable(id)}${route === undefined ? "" : ` of the route ${printable(route)}`}`;
       if (expires) io.end(exitCodes.foundSomething);
-      if (expires) io.say(`${which}: its lifetime has ended, so it expires unsent. ${renewAdvice}`);
+      if (fate?.mustBeSettled === true)
+        io.say(
+          `${which}: it is cancelled or expired, but may have arrived, so it returns to quarantine. Ask the destination, and use inbox quarantine settle.`,
+        );
+      else if (expires) io.say(`${which}: its lifetime has ended, so it expires unsent. ${renewAdvice}`);
       else io.say(`${which}: ${kind === "discard" ? "discarded" : "will be processed again"}.`);
     } catch (error) {
       if (!(error instanceof InboxError) || error.retryable) throw error;

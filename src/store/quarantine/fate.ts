@@ -2,6 +2,7 @@ import { query, type StoreCore } from "../connection.ts";
 import { detourIn } from "../many-schemas/detour-name.ts";
 import { isHomeOf } from "../many-schemas/home.ts";
 import { earlierRepairs, isLikeRepaired } from "./quarantine-filter.ts";
+import { unansweredIds } from "./unanswered.ts";
 import { ignoredDigestSql } from "../ledger/ignored.ts";
 
 /** What became of an entry's message or effect after the decision. */
@@ -33,6 +34,8 @@ export interface Fate {
   readonly attempts: number | undefined;
   /** Whether it is an effect that waits or needs a decision past its lifetime. */
   readonly isPastLifetime?: boolean | undefined;
+  /** With `undecided`: it is past its lifetime, may have arrived, and has a result route. A retry brings it back to quarantine. */
+  readonly mustBeSettled?: boolean | undefined;
   /** With `done`. */
   readonly doneAt: Date | undefined;
   /** The id that a repair gave it, while the ledger has it. */
@@ -84,6 +87,10 @@ export async function fateOf(store: StoreCore, id: string): Promise<Fate | undef
   const [row] = await query<Fate & { readonly queue: string }>(store, fateSql, [id]);
   if (row === undefined) return undefined;
   const { queue, ...fate } = row;
+  if (fate.is === "undecided" && fate.isPastLifetime === true) {
+    const unanswered = await unansweredIds(store, { ids: [id] }, { kind: "discard" });
+    if (unanswered.length > 0) return { ...fate, mustBeSettled: true };
+  }
   // The schema `inbox` is done with a message as soon as the tenant's schema has it, even in quarantine.
   return fate.is === "done" && (await mayPassOn(store, queue))
     ? { ...fate, is: "moved", doneAt: undefined }

@@ -223,3 +223,19 @@ test("the doctor and the entry name the command", async (t) => {
   assert.match(finding!.fix, /inbox quarantine settle/);
   assert.ok((await inbox(`quarantine show ${id}`)).text.includes(`quarantine settle ${id} --arrived`));
 });
+
+for (const hasRoute of [true, false])
+  test(`a doubtful effect past its lifetime is offered ${hasRoute ? "no retry with" : "a retry without"} a result route`, async (t) => {
+    const { failed, inbox, get, pool } = await (hasRoute ? withRoute(t) : payouts(t));
+    const id = await failed("payout", timeout);
+    const shown = async () => [(await get(`/entry/${id}`)).text, (await inbox(`quarantine show ${id}`)).text];
+    for (const text of await shown()) assert.match(text, /quarantine retry/);
+    await pool.query("update inbox.waiting set expires_at = now()");
+    for (const text of await shown()) {
+      assert.equal(/quarantine retry|--renew/.test(text), !hasRoute);
+      assert.equal(text.includes("Ask the destination, and settle it"), hasRoute);
+      assert.match(text, /quarantine settle/);
+    }
+    const { text } = await inbox(`quarantine retry ${id} --not-arrived --why asked`);
+    assert.match(text, hasRoute ? /returns to quarantine/ : /expires unsent/);
+  });
