@@ -11,9 +11,11 @@ export interface FateText {
   readonly detail: string;
 }
 
-/** How to send an effect whose lifetime has ended. */
-export const renewAdvice =
-  "If its destination has a history, inbox history resend --renew can send it with a new lifetime.";
+/** Says whether and how an effect whose lifetime has ended can still be sent. */
+export const renewAdvice = ({ hasResultRoute }: Fate): string =>
+  hasResultRoute === true
+    ? "Its result route is told so, and it cannot be renewed. To send it after all, request a new effect."
+    : "If its destination has a history, inbox history resend --renew can send it with a new lifetime.";
 
 /** Describes a fate for the command and the console. `undefined` if no one has decided. */
 export function describeFate(
@@ -31,10 +33,10 @@ export function describeFate(
           detail: "It is not sent again, but it may have arrived. Ask the destination, and settle it.",
         };
       return fate.isPastLifetime
-        ? { state: "Past its lifetime", detail: `A retry lets it expire unsent. ${renewAdvice}` }
+        ? { state: "Past its lifetime", detail: `A retry lets it expire unsent. ${renewAdvice(fate)}` }
         : undefined;
     case "expired":
-      return { state: "Expired", detail: `Its lifetime had ended, so it was not sent. ${renewAdvice}` };
+      return { state: "Expired", detail: `Its lifetime had ended, so it was not sent. ${renewAdvice(fate)}` };
     case "copy":
       return {
         state: "Repaired before",

@@ -187,7 +187,8 @@ async function decideEach({ io, admin, store, kind, options }: Work, ids: readon
         io.say(
           `${which}: it is cancelled or expired, but may have arrived, so it returns to quarantine. Ask the destination, and use inbox quarantine settle.`,
         );
-      else if (expires) io.say(`${which}: its lifetime has ended, so it expires unsent. ${renewAdvice}`);
+      else if (expires)
+        io.say(`${which}: its lifetime has ended, so it expires unsent. ${renewAdvice(fate)}`);
       else io.say(`${which}: ${kind === "discard" ? "discarded" : "will be processed again"}.`);
     } catch (error) {
       if (!(error instanceof InboxError) || error.retryable) throw error;

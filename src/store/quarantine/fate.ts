@@ -36,6 +36,8 @@ export interface Fate {
   readonly isPastLifetime?: boolean | undefined;
   /** With `undecided`: it is past its lifetime, may have arrived, and has a result route. A retry brings it back to quarantine. */
   readonly mustBeSettled?: boolean | undefined;
+  /** With `expired` or `isPastLifetime`: a result route hears that it has expired, so it cannot be renewed. */
+  readonly hasResultRoute?: boolean | undefined;
   /** With `done`. */
   readonly doneAt: Date | undefined;
   /** The id that a repair gave it, while the ledger has it. */
@@ -63,7 +65,8 @@ select case when q.status = 'open' then case when q.reread_by is not null then '
             else 'gone' end as "is",
        own.expires_at <= statement_timestamp() as "isPastLifetime",
        later.id::text as "nextId", w.state, w.attempts, done.at as "doneAt", renamed.message_id as "newId",
-       renamed.producer as "newProducer", cardinality(q.reread_as) as messages, d.decided_by as "retriedBy", own.source, q.queue
+       renamed.producer as "newProducer", cardinality(q.reread_as) as messages, d.decided_by as "retriedBy", own.source, q.queue,
+       q.producer, case when own.position is null then ended.at::text end as "endedAt"
   from inbox.quarantine q
  cross join lateral (select coalesce(q.reread_as, array[coalesce(q.repaired_digest, q.digest)]) as digests) c
  cross join lateral (select least((select min(n.id) from inbox.quarantine n where n.previous_id = q.id),
@@ -76,20 +79,34 @@ select case when q.status = 'open' then case when q.reread_by is not null then '
      where w.position = any (q.position || array(select m.position from inbox.message m where m.digest = any (q.reread_as)))
        and w.state in ('ready', 'scheduled', 'behind')
      order by w.position limit 1) w on true
-  left join lateral (select a.outcome, a.code from inbox.attempt a where a.digest = q.digest order by a.at desc limit 1) ended on true
+  left join lateral (select a.outcome, a.code, a.at from inbox.attempt a where a.digest = q.digest order by a.at desc limit 1) ended on true
   left join inbox.ledger renamed on renamed.digest = q.repaired_digest and q.repaired_digest is distinct from q.digest
   left join inbox.decision d on d.id = q.reread_by
   left join inbox.waiting own on own.position = q.position
  where q.id = $1::text::bigint`;
 
+interface FateRow extends Fate {
+  readonly queue: string;
+  readonly producer: string | undefined;
+  readonly endedAt: string | undefined;
+}
+
+/** It needs a statement of its own, because on Citus a shard cannot call the function. */
+const routeSql =
+  "select r.source from inbox.result_route_at($1::text, $2::text, $3::text::timestamptz) r where r.source is not null";
+
 /** What became of an entry that exists. */
 export async function fateOf(store: StoreCore, id: string): Promise<Fate | undefined> {
-  const [row] = await query<Fate & { readonly queue: string }>(store, fateSql, [id]);
+  const [row] = await query<FateRow>(store, fateSql, [id]);
   if (row === undefined) return undefined;
-  const { queue, ...fate } = row;
+  const { queue, producer, endedAt = "infinity", ...fate } = row;
   if (fate.is === "undecided" && fate.isPastLifetime === true) {
     const unanswered = await unansweredIds(store, { ids: [id] }, { kind: "discard" });
     if (unanswered.length > 0) return { ...fate, mustBeSettled: true };
+  }
+  if (fate.is === "expired" || fate.isPastLifetime === true) {
+    const routes = await query(store, routeSql, [queue, producer, endedAt]);
+    return { ...fate, hasResultRoute: routes.length > 0 };
   }
   // The schema `inbox` is done with a message as soon as the tenant's schema has it, even in quarantine.
   return fate.is === "done" && (await mayPassOn(store, queue))

@@ -239,3 +239,19 @@ for (const hasRoute of [true, false])
     const { text } = await inbox(`quarantine retry ${id} --not-arrived --why asked`);
     assert.match(text, hasRoute ? /returns to quarantine/ : /expires unsent/);
   });
+
+for (const hasRoute of [true, false])
+  test(`a refused effect past its lifetime is offered ${hasRoute ? "no renewal with" : "a renewal without"} a result route`, async (t) => {
+    const { failed, inbox, get, pool, run } = await (hasRoute ? withRoute(t) : payouts(t));
+    const id = await failed("payout", () => refused("no such account"));
+    const shown = async () => [(await get(`/entry/${id}`)).text, (await inbox(`quarantine show ${id}`)).text];
+    await pool.query("update inbox.waiting set expires_at = now()");
+    const texts = [...(await shown()), (await inbox(`quarantine retry ${id} --why asked`)).text];
+    await run();
+    for (const text of [...texts, ...(await shown())]) {
+      assert.equal(text.includes("--renew"), !hasRoute);
+      assert.equal(text.includes("cannot be renewed"), hasRoute);
+    }
+    const { text } = await inbox("history resend --destination provider --renew 1d --dry-run");
+    assert.match(text, hasRoute ? /0 effects can be renewed/ : /1 effect can be renewed/);
+  });
