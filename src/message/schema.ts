@@ -70,8 +70,8 @@ export function describeIssues(all: readonly StandardSchemaV1.Issue[], input: un
   return more > 0 ? [...issues, `and ${more} more`] : issues;
 }
 
-/** Where Zod, Valibot and ArkType say what they have found. */
-const foundPart = /(\breceived:? |\(was )(.*)/is;
+/** Where Zod, Valibot and ArkType say what they have found. In a sentence of the application, "received" may be an ordinary word. */
+const foundPart = /((?<=[:,.] |\bbut )received |\breceived: |\(was )(.*)/is;
 const typeName =
   /^(?:an? )?(?:string|number|integer|float|nan|bigint|boolean|object|array|date|null|undefined|missing)\)?$/i;
 

@@ -145,6 +145,7 @@ test("issues in a subclass of Array get 422, and say of what was received only i
     ['must be valid (was {"pw":"secret (was null)"})', "must be valid (was ***)"],
     ["must be a string (was a number)", "must be a string (was a number)"],
     ["Expected string but received Object", "Expected string but received Object"],
+    ["The order must be received before 17:00", "The order must be received before 17:00"],
   ] as const;
   const issues = List.from(texts, ([message]) => ({ message, path: List.from(["to"]) }));
   const validate = { "~standard": { version: 1, vendor: "test", validate: () => ({ issues }) } } as const;
