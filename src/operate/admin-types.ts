@@ -204,7 +204,7 @@ export interface Admin {
   /**
    * Erases the payload of a message wherever it is kept, for good: in quarantine, in the response, in errors, and in what is kept of its
    * effects. Its id stays, so a redelivery is still recognized. Rejects with `identity-unknown`, or with `decision-needs` if it is not
-   * processed yet and `discard` is not set, or if one of its effects is not sent yet.
+   * processed yet and `discard` is not set, or if one of its effects is not sent yet. A timer that only repeats ids stays, and still runs.
    *
    * @remarks
    * With many schemas, it erases nothing in the default schema. The command tells you if a duplicate or an unreadable

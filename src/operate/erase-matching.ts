@@ -230,7 +230,13 @@ export async function carryOutErase(
   const { text, key, tenant } = search;
   const decider = { by: without(search, by), why: without(search, why) };
   const subject = { consumer, tenant, text: text && "erased", key: key && "erased" };
-  const choice = { decision: { kind: "erase", queue: consumer, subject }, discard, dryRun, named };
+  const choice = {
+    decision: { kind: "erase", queue: consumer, subject },
+    sought: search,
+    discard,
+    dryRun,
+    named,
+  };
   const erased: Erased[] = [{ bodies: 0, quarantine: 0, responses: 0, attempts: 0, effects: 0 }];
   const left = new Map<string, stored.EraseLeft>();
   const dismissed = new Map<string, stored.EraseLeft>();

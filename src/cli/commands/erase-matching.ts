@@ -9,6 +9,7 @@ import {
 import { isStoredName } from "../../store/explain/stored-name.ts";
 import type { ErasedEffect } from "../../store/retention/stored-effects.ts";
 import type { EraseLeft } from "../../store/retention/erase-found.ts";
+import { timerAdvice } from "../../store/retention/waiting-timers.ts";
 import type { EraseSearch } from "../../store/retention/find-to-erase.ts";
 import { confirmAtMost, deciderOf, withStore, type DecisionOptions } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";
@@ -61,6 +62,7 @@ export async function eraseBySearch(io: Io, options: SearchOptions): Promise<voi
     const since = counted(matchedSince, "more message matches", "more messages match");
     sayLeft(io, [
       ...linesOf(result.left, reasons, withSchema),
+      result.left.some(({ dueAt }) => dueAt !== undefined) && timerAdvice,
       ...unreachedLines(result.unsearched),
       matchedSince > 0 && `Left: ${since} since the count. Erase again.`,
       lacksTenants(plan) && otherSchemasText,
@@ -92,10 +94,11 @@ const dismissals: Headings = {
   ],
 };
 
-const reasons: Pick<Headings, EraseLeft["reason"] | "skipped"> = {
+const reasons: Pick<Headings, EraseLeft["reason"] | "timer" | "skipped"> = {
   unprocessed: ["Left: Messages that are not processed yet. Wait, or add --discard to never process them"],
   "effects-unsent": ["Left: Messages whose effects are not sent yet"],
   unsent: ["Left: Effects that are not sent yet. Wait, or cancel or discard them, and then erase again"],
+  timer: ["Left: Timers that are not sent yet, and may hold the customer's data"],
   "effects-doubtful": ["Left: Messages that may have requested the following effects"],
   doubtful: [doubtfulText, Infinity],
   skipped: ["Skipped, because the text is only part of a longer address, number or word"],
@@ -104,11 +107,11 @@ const reasons: Pick<Headings, EraseLeft["reason"] | "skipped"> = {
 const linesOf = (all: readonly Partial<EraseLeft>[], headings: Headings, withSchema: boolean): string[] =>
   Object.entries(headings).flatMap(([reason, [text, most = 20]]) => {
     const names = all
-      .filter((one) => (one.reason ?? "skipped") === reason)
-      .map(({ schema, destination, id, entry }) => {
+      .filter((one) => (one.dueAt ? "timer" : (one.reason ?? "skipped")) === reason)
+      .map(({ schema, destination, id, entry, dueAt }) => {
         const name =
           id === undefined ? `entry ${entry}` : cell(destination ? `${destination}/${id}` : id, Infinity);
-        return withSchema ? `${name} in ${schema}` : name;
+        return `${name}${withSchema ? ` in ${schema}` : ""}${dueAt ? ` (due ${dueAt.toISOString()})` : ""}`;
       });
     const rest = names.length > most ? ", which --json lists" : "";
     return names.length === 0 ? [] : [`${text}: ${showList(names, most)}${rest}.`];

@@ -32,6 +32,8 @@ export interface EraseLeft {
   readonly entry?: string | undefined;
   /** For an effect: its destination. */
   readonly destination?: string | undefined;
+  /** For an `unsent` timer: when it is due. Replace its body, because a cancelled timer never does its work. */
+  readonly dueAt?: Date | undefined;
 }
 
 /** The digest of the message that an effect's id follows from, if any. */
@@ -58,6 +60,7 @@ export interface Part {
   readonly matching: ReadonlyMap<string, Match>;
   /** See `findEffects`. */
   readonly named: readonly ErasedEffect[] | undefined;
+  readonly sought: EraseSearch;
   readonly decision: NewDecision;
   readonly discard: boolean;
   readonly dryRun: boolean;
@@ -78,7 +81,7 @@ function withoutOthers({ entries, bodies }: Locked, messages: readonly Match[]):
 /** Erases a part of what was found, but for unprocessed messages, and those that must lead a second run to an effect. */
 export const erasePart = (
   { store, reachesHistory, inHand }: Place,
-  { messages: matches, effects, errors, matching, named, decision: decided, discard, dryRun }: Part,
+  { messages: matches, effects, errors, matching, named, sought, decision: decided, discard, dryRun }: Part,
   decider: Decider,
 ): Promise<{ readonly erased: Erased } & Record<"left" | "dismissed", readonly EraseLeft[]>> =>
   erasing(store, async (connection) => {
@@ -89,7 +92,7 @@ export const erasePart = (
       entries,
       effects: effects.flatMap((one) => one.digest ?? []),
     };
-    const chain = await lockChain(connection, { ...start, reachesHistory, discard, inHand }, named);
+    const chain = await lockChain(connection, { ...start, reachesHistory, discard, inHand, sought }, named);
     const {
       targets: { digests, effects: others },
       linked: requested,
@@ -165,9 +168,19 @@ export const erasePart = (
         const reason = (digest ?? entry) && kept.get(digest ?? entry);
         return !reason ? [] : [{ reason, schema, ...(id === undefined ? { entry } : { id }) }];
       }),
-      ...[...unsent, ...bundled.map(({ queue, id }) => ({ destination: queue.slice(1), id }))].map(
-        ({ destination, id }): EraseLeft => ({ reason: "unsent", schema, destination, id }),
-      ),
+      ...unsent.map(({ destination, id, dueAt }): EraseLeft => ({
+        reason: "unsent",
+        schema,
+        destination,
+        id,
+        ...(dueAt && { dueAt }),
+      })),
+      ...bundled.map(({ queue, id }): EraseLeft => ({
+        reason: "unsent",
+        schema,
+        destination: queue.slice(1),
+        id,
+      })),
       ...(named ? [] : doubtful),
     ];
     const result = {

@@ -11,6 +11,7 @@ import { eraseLocked } from "./erase-rows.ts";
 import { namedEffects } from "./find-effects.ts";
 import { erasing, lockChain, type Start } from "./lock-chain.ts";
 import { leadsTo, nameOf, refuseOtherEffects, type ErasedEffect } from "./stored-effects.ts";
+import { timerAdvice } from "./waiting-timers.ts";
 
 export interface EraseRequest {
   readonly consumer: string;
@@ -127,10 +128,17 @@ async function eraseIn(
   }
   refuseOtherEffects(effects, [...own, ...stored.filter((one) => !one.hasContent)]);
   if (unsent.length > 0) {
-    throw new InboxError(
-      "decision-needs",
-      `${unsent.length} effects of the message are not sent yet: ${showList(unsent.map(nameOf))}. Wait until they are, or cancel or discard them.`,
+    const timers = unsent.flatMap((one) =>
+      one.dueAt ? `${nameOf(one)} (due ${one.dueAt.toISOString()})` : [],
     );
+    const others = unsent.filter(({ dueAt }) => dueAt === undefined).map(nameOf);
+    const sentences = [
+      others.length > 0 &&
+        `${others.length} effects of the message are not sent yet: ${showList(others)}. Wait until they are, or cancel or discard them.`,
+      timers.length > 0 &&
+        `Timers of the message are not sent yet, and may hold its data: ${showList(timers)}. ${timerAdvice}`,
+    ];
+    throw new InboxError("decision-needs", sentences.filter(Boolean).join(" "));
   }
   const decided = { kind: "erase", queue: consumer, subject: { ...identity }, matched: 1 };
   const decision = await insertDecision(connection, decider, decided);

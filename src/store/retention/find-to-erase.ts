@@ -15,6 +15,7 @@ import { among, hexOf } from "../digest-sql.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { unkeptTo } from "../queue/route-names.ts";
 import { hasAnswer, hasBody } from "./stored-effects.ts";
+import { bareTimersAmong } from "./waiting-timers.ts";
 import { decodeJsonValue } from "../../message/formats/json-value.ts";
 import { hasValue, soughtValue } from "../decoded-values.ts";
 
@@ -282,6 +283,10 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
       if (await matches({ id, key: entry.row.key }, () => entry.open(), match))
         found.effects.set(digest, match);
     }
+  // Every timer of a tenant matches, but one that only repeats ids has nothing to erase.
+  if ((text ?? key) === undefined)
+    for (const digest of await bareTimersAmong(place, digestsOf([...found.effects.values()])))
+      found.effects.delete(digest);
   for (const { error, of } of found.errors)
     if (lockedErrors.has(error) && !found.messages.has(of)) found.inHand.add(lockedErrors.get(error)!);
   // Another row of the same message may have had the text.

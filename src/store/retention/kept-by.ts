@@ -7,6 +7,7 @@ import { mayEraseHistory } from "./erase.ts";
 import { consumersIn } from "./erase-found.ts";
 import { findEffects } from "./find-effects.ts";
 import { storedEffects } from "./stored-effects.ts";
+import { bareTimers } from "./waiting-timers.ts";
 
 const isMessage = (row: string): string => isSibling(`${row}.digest`, "$1::text");
 
@@ -32,7 +33,9 @@ export async function keptBy(store: StoreCore, identity: Identity): Promise<read
       if ((await connection.rows(keptSql(reachesHistory), of.digests)).length > 0) return true;
       const { linked, derived } = await findEffects(connection, of);
       const effects = [...derived, ...linked.flatMap((one) => one.effects)];
-      return (await storedEffects(connection, effects, reachesHistory)).some((one) => one.hasContent);
+      const stored = await storedEffects(connection, effects, reachesHistory);
+      const bare = await bareTimers(connection, stored);
+      return stored.some((one) => one.hasContent && !bare.has(one.digest));
     });
     if (isKept) found.push(consumer);
   }

@@ -1,4 +1,5 @@
 import { hasCode } from "../../errors.ts";
+import type { Sought } from "../../message/timer-content.ts";
 import { hexArray, numberArray } from "../array.ts";
 import type { InHand } from "../built-work.ts";
 import { transaction, type Connection } from "../connection.ts";
@@ -6,6 +7,7 @@ import { among, hexOf, isSibling } from "../digest-sql.ts";
 import { lookAgain } from "../queue/parked.ts";
 import { findEffects, isDerived, type Requesters } from "./find-effects.ts";
 import { nameOf, storedEffects, type ErasedEffect, type StoredEffect } from "./stored-effects.ts";
+import { bareTimers, waitingTimers } from "./waiting-timers.ts";
 
 /** An entry that was given back no longer has the payload by which a search would find it. */
 const isGivenBack = "q.status in ('retried', 'repaired') and q.code <> 'payload-conflict'";
@@ -90,13 +92,17 @@ async function lockTargets(connection: Connection, targets: Start): Promise<Lock
   return { entries, bodies };
 }
 
-export type Start = Targets & { readonly discard: boolean; readonly inHand: InHand | undefined };
+export type Start = Targets & {
+  readonly discard: boolean;
+  readonly inHand: InHand | undefined;
+  readonly sought?: Sought;
+};
 
 /**
  * Locks messages, and follows their effects. The message that a route destination has made of an effect is erased as a message, together
  * with that effect, and so are its own effects, and so on. But such a message may be a job for all customers. So its effect is doubtful, and
  * is followed only if the operator has chosen it, if the message would be discarded, has sent several effects to one destination, or leads
- * to its own destination again.
+ * to its own destination again. A timer that may stay is neither `unsent` nor doubtful.
  */
 export async function lockChain(
   connection: Connection,
@@ -144,13 +150,34 @@ export async function lockChain(
     for (const { messages, via } of found.values())
       if (via.findIndex((one) => jobs.has(one)) === via.length - 1)
         linked.push({ messages, effects: [], doubtful: via.slice(-1) });
-    return { targets, locked, linked, unsent, passedOn, own };
+    const waiting = own.flatMap((one) =>
+      one.isUnsent && !one.passedOn?.some((digest) => held.has(digest)) ? one.digest : [],
+    );
+    const timers = await waitingTimers(connection, waiting, start.sought);
+    const doubted = linked.flatMap((one) => one.doubtful);
+    const bare = await bareTimers(connection, doubted, start.sought);
+    return {
+      targets,
+      locked,
+      linked: linked.map((one) => ({
+        ...one,
+        doubtful: one.doubtful.filter(({ digest }) => !bare.has(digest)),
+      })),
+      unsent: unsent.flatMap((one): UnsentEffect[] => {
+        const timer = timers.get(one.digest ?? "");
+        return timer?.mayStay === true ? [] : [{ ...one, dueAt: timer?.dueAt }];
+      }),
+      passedOn,
+      own,
+    };
   }
 }
 
 interface UnsentEffect extends ErasedEffect {
   /** `undefined` in a bundle. */
   readonly digest: string | undefined;
+  /** Set for a timer. */
+  readonly dueAt?: Date | undefined;
 }
 
 interface Entry {

@@ -16,6 +16,8 @@ export interface ErasedEffect {
 export type StoredEffect = Readonly<
   Record<"digest" | "tenant" | "producer" | "destination" | "id", string> &
     Record<"hasContent" | "hasTime" | "isUnsent" | "isDerived" | "isOfConsumer", boolean> &
+    /** Whether more is kept of it than a row that waits: an answer, an error, a history or a message. */
+    Record<"hasPast", boolean> &
     Record<"passedOn", readonly string[] | undefined>
 >;
 
@@ -55,6 +57,7 @@ reports as (
            cross join inbox.retention k where k.consumer not in ('', '>')) d
    cross join ${traces(reachesHistory)})
 select ${hexOf("e.digest")} as digest, e.tenant, e.producer, bool_or(e.holds) as "hasContent", bool_or(e.waits) as "isUnsent",
+       bool_or(e.holds and not e.waits or e.message is not null) as "hasPast",
        substr(e.queue, 2) as destination, e.message_id as id, exists (select from inbox.effect f where f.digest = e.digest offset 0) as "hasTime",
        e.message_id ~ '^[0-9a-f]{32}-[0-9]+$' as "isDerived", e.producer in (select k.consumer from inbox.retention k) as "isOfConsumer",
        json_agg(distinct ${hexOf("e.message")}) filter (where e.message is not null) as "passedOn"

@@ -19,7 +19,7 @@ const exempt = [
   /^history\/(?:coverage|destination-history|encoded-forms|find-history|lacks-effects)\.ts/,
   /^quarantine\/(?:decide|decision|entry-source|may-have-arrived|fate|find-entry|group-history|list-quarantine|open-groups|purge|quarantine-filter|repair|selection|settle-entry|unanswered)\.ts/,
   /^queue\/(?:by-key|count-behind|lifetimes|list-waiting|next-waiting|queue-status|read-bodies|route-status|scan-waiting)\.ts/,
-  /^retention\/(?:erase|erase-found|erase-rows|lock-chain|requested-with|find-effects|stored-effects|find-to-erase|kept-by|measure-ledger|set-window)\.ts/,
+  /^retention\/(?:erase|erase-found|erase-rows|lock-chain|requested-with|find-effects|stored-effects|find-to-erase|kept-by|waiting-timers|measure-ledger|set-window)\.ts/,
   // These read all rows on purpose: after the clock went back, after a restore, to begin a new generation, and for a new producer.
   /^(?:follow_clock|raise_sequences|rotate|sort_effects)\(/,
   // These run once for a route: at its first start, and when it has changed.
