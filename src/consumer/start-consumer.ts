@@ -24,6 +24,7 @@ import { currentKey } from "../store/sealer.ts";
 import { cleanWithoutRoutes } from "./clean-without-routes.ts";
 import type { OpenConsumer } from "./open-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
+import { reportStranded } from "./report-stranded.ts";
 
 /** How `start` runs a consumer. */
 export interface StartOptions {
@@ -171,8 +172,12 @@ async function starterOf(
   return () => route.run(source);
 }
 
+/** Logs the messages and effects that are stored under names which the consumer does not have. */
+export const reportStrays = (opened: OpenConsumer): Promise<unknown> =>
+  Promise.all([reportStrayMessages(opened), reportStranded(opened)]);
+
 /** Logs an error if messages are stored under a name that no route has. A running worker reports them only once they are due. */
-export async function reportStrays(opened: OpenConsumer): Promise<void> {
+async function reportStrayMessages(opened: OpenConsumer): Promise<void> {
   const { store, definition, log } = opened;
   const stored = await storedSources(homeStore(store), definition.name);
   const strays = stored.filter((source) => opened.routeOf(source) === undefined);

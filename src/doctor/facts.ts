@@ -12,6 +12,7 @@ import {
   collationChanged,
   serverFacts,
 } from "../store/doctor/server-facts.ts";
+import { listStranded } from "../store/doctor/stranded-effects.ts";
 import { listStrays } from "../store/doctor/strays.ts";
 import { tableFaults } from "../store/doctor/table-faults.ts";
 import { waitsForEarlier } from "../store/doctor/waits-for-earlier.ts";
@@ -65,6 +66,7 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     oldTransaction: await oldTransaction(store, oldMs, old?.id),
     queues,
     strays: await rowsOf((from) => listStrays(from, queues)),
+    stranded: await rowsOf(listStranded),
     stuck: await rowsOf((from) => findStuck(from, stuckAfterMs)),
     stuckAfterMs,
     waitsForEarlier: await rowsOf(waitsForEarlier),

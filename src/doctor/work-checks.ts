@@ -4,6 +4,7 @@ import { shellWord, showValue } from "../util/show-value.ts";
 import { partName, partWords, type PausedPart } from "../store/queue/part-pauses.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
 import { countedPart, ifAny, type Check, type Part, type Problem } from "./check.ts";
+import { strandedProblem } from "./stranded-problem.ts";
 import { giveUpAdvice, giveUpCommands, stuckChecks } from "./stuck-checks.ts";
 import { withoutRoutesAdvice } from "./unrouted-problem.ts";
 
@@ -77,6 +78,9 @@ export const workChecks = {
       pausedParts,
       `A paused route applies no message, and a paused destination gets no effect. What is stored or at a broker waits until someone resumes it.${pausedParts.some(({ route }) => route !== undefined) ? ` Messages of other routes can wait behind stored ones with their key. ${turnAwayAdvice}` : ""}`,
     ),
+
+  /** Timers or other effects wait for a destination that their consumer no longer declares. The finding shows the line to add. */
+  "destination-missing": ({ stranded }) => strandedProblem(stranded),
 
   ...stuckChecks,
 

@@ -17,6 +17,7 @@ import { reportRoutes } from "../../src/store/queue/route-names.ts";
 import { addToTallies } from "../../src/store/route-tally.ts";
 import { reportUse } from "../../src/store/retention/report-use.ts";
 import { leaveSource, reportProgress } from "../../src/store/sources/progress.ts";
+import { recordDestinations } from "../../src/store/workers/recorded-destinations.ts";
 import { reportDestinations } from "../../src/store/workers/report.ts";
 import type { Store } from "../../src/store/store.ts";
 import { runHere } from "../cli/in-process.ts";
@@ -142,6 +143,11 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
       { kind: "pause", part: { destination: "email" } },
       { by: "ann", why: "wrong" },
     )),
+  "destination-missing": async (given) => {
+    await requestEffect(given);
+    await recordDestinations(given.store, { consumer, producers: ["orders"], destinations: [], routes: [] });
+    return { causes: ["relay-stopped"] };
+  },
   "replay-unfinished": async ({ pool }) =>
     void (await pool.query(
       `insert into replay (policy, consumer, of_consumer, source, effects, handler_version, decided_by, reason, seen_at)

@@ -3,6 +3,7 @@ import { hasCode } from "../../errors.ts";
 import { query, type Connection, type StoreCore } from "../connection.ts";
 import { declareResultRoutes, type ResultRoute } from "../effects/result-routes.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
+import type { DeclaredDestinations } from "../effects/declared-destinations.ts";
 
 /** How an effect in a history has ended. `discarded`: someone has given it up in quarantine. */
 export type EffectHistoryOutcome = "sent" | "cancelled" | "discarded" | "expired";
@@ -16,6 +17,8 @@ export interface DeclaredHistories {
   readonly windows: ReadonlyMap<string, number>;
   /** They are declared together with the histories, because both must be known before an effect ends. */
   readonly resultRoutes?: readonly ResultRoute[];
+  /** All its destinations, with or without a history. */
+  readonly declared?: DeclaredDestinations;
 }
 
 /** The result routes of the consumer that has made a store. */

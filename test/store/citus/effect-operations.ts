@@ -3,6 +3,10 @@ import { checkEffect } from "../../../src/outbox/check-effect.ts";
 import { userTransaction } from "../../../src/store/drivers/user-transaction.ts";
 import { conflictIn, sendEffects } from "../../../src/store/effects/send.ts";
 import { listScheduled } from "../../../src/store/effects/list-scheduled.ts";
+import { transaction } from "../../../src/store/connection.ts";
+import { listStranded } from "../../../src/store/doctor/stranded-effects.ts";
+import { waitingTimers } from "../../../src/store/retention/waiting-timers.ts";
+import { recordDestinations } from "../../../src/store/workers/recorded-destinations.ts";
 import { listUnserved, ownQueue } from "../../../src/store/effects/producers.ts";
 import { ration } from "../../../src/store/effects/ration.ts";
 import { advanceLeastFailed, advanceLines, holdBack } from "../../../src/store/effects/tenant-lines.ts";
@@ -91,6 +95,25 @@ export const effectOperations: Operations = {
     const taken = await takeEffects(store, destination, { ownQueue: ownQueue(destination, "payroll") });
     const unserved = (await listUnserved(store)).filter((one) => one.destination === destination);
     return [taken.map(({ producer }) => producer), unserved];
+  },
+  "find a stranded timer, and judge it for an erasure": async ({ store, pool, inTransaction }) => {
+    const [destination, producer] = ["gone", "releases"];
+    await inTransaction((tx) =>
+      testOutbox({ store, producer }).send(tx, { destination, id: "hold/1", json: {}, delayMs: 600_000 }),
+    );
+    for (const destinations of [[destination], []])
+      await recordDestinations(store, {
+        consumer: producer,
+        producers: [producer],
+        destinations,
+        routes: [],
+      });
+    const stranded = (await listStranded(store, store)).filter((one) => one.producer === producer);
+    const { rows } = await pool.query<{ digest: string }>(
+      "select replace(digest_of('>gone', '', 'releases', 'hold/1')::text, '-', '') as digest",
+    );
+    const timers = await transaction(store, (tx) => waitingTimers(tx, [rows[0]!.digest]));
+    return [stranded, [...timers.values()].map(({ mayStay }) => mayStay)];
   },
   "save a breaker once for each version": async ({ store }) => {
     const save = (version: number) =>

@@ -4,6 +4,7 @@ import pg from "pg";
 import { createAdmin, defineConsumer, postgres, quarantine, sent } from "../../../src/index.ts";
 import { storedWithKey } from "../../../src/store/explain/stored-with-key.ts";
 import { nextDue } from "../../../src/store/queue/next-due.ts";
+import { listStranded } from "../../../src/store/doctor/stranded-effects.ts";
 import { storedSources } from "../../../src/store/queue/stored-sources.ts";
 import { unnamedEntries } from "../../../src/store/retention/kept-by.ts";
 import { shop } from "../../consumer/support.ts";
@@ -65,7 +66,7 @@ test("a start, an erasure of an applied id and the lists of a key read no large 
               destination: id === "applied" ? "mail" : "later",
               key,
               json: {},
-              ...(id === "unsent" && { delayMs: 1e8 }),
+              ...(id === "unsent" && { delayMs: 1e8, json: { street: "Elm Street" } }),
             });
             return undefined;
           },
@@ -90,6 +91,7 @@ test("a start, an erasure of an applied id and the lists of a key read no large 
   const store = postgres(pool);
   const admin = createAdmin({ store });
   assert.deepEqual(await storedSources(store, "filler"), ["old", "orders"]);
+  assert.deepEqual(await listStranded(store, store), []);
   assert.ok((await nextDue(store, "busy", ["busy"]))! <= 0);
   assert.deepEqual(await unnamedEntries(store, "filler"), []);
   async function erase(id: string): Promise<readonly number[]> {
