@@ -1,7 +1,7 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import type { HandlerEffect } from "../inbox/handlers/handler-outbox.ts";
 import type { Query } from "../message/query.ts";
-import type { EffectInput, EffectTarget } from "../outbox/effect.ts";
+import type { EffectInput, EffectTarget, TimerInput } from "../outbox/effect.ts";
 import type { DeliveryContext, DeliveryOptions, Destination } from "../relay/destination.ts";
 import type { Effect } from "../relay/effect.ts";
 import type { DeclaredResult } from "../relay/result.ts";
@@ -147,10 +147,21 @@ export type Whole<Effects, Then, Time = unknown> = Omit<EffectInput, keyof Addre
   Effects &
   Sound<Then, Time>;
 
+/** One of these effects as a timer. */
+export type WholeTimer<Effects, Then> = Omit<TimerInput, keyof Addressed> & Effects & Sound<Then>;
+
 /** The outbox in a route's handler. It takes only the consumer's destinations. Effects have the message's tenant, unless they name one. */
 export interface RouteOutbox<Effects extends Addressed> {
   /** Requests an effect, and returns its id. Throws `invalid-effect`. */
   send<Then, Time>(effect: Omit<HandlerEffect, keyof Addressed> & Effects & Sound<Then, Time>): string;
+  /**
+   * Sets a timer, whether none exists with this id, or one waits, was cancelled or has run. Its destination must be a route. It needs no
+   * `await`. Throws `invalid-effect`.
+   *
+   * @remarks
+   * See `HandlerOutbox.setTimer` for the details.
+   */
+  setTimer<Then>(timer: WholeTimer<Effects, Then>): void;
   /** Cancels an effect that has not been sent, and says whether that came in time. Await it, like a query. */
   cancel(effect: EffectTarget & Pick<Effects, "destination">): Promise<CancelAnswer>;
   /** Gives the effect with this id another body and delay, unless it may have been sent. Await it, like a query. */

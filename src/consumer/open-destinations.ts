@@ -68,6 +68,7 @@ export function effectCheck(definition: ConsumerDefinition): EffectCheck {
   return {
     clock: clockOf(definition),
     destination,
+    isRoute: (name) => isRouteDestination(destinations[name]),
     body(effect, json) {
       const name = effect.destination;
       destination(name);

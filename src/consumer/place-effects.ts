@@ -78,7 +78,8 @@ export function placeEffects(definition: ConsumerDefinition): PlaceEffects {
       const requested = given.map((effect) => ({ effect, item: undefined }));
       const known = await asRequestedBefore(own, { query }, requested);
       // Outside a handler, the caller may be retrying, and learns from `fresh` that nothing was added. A correction may repeat its original.
-      const refuses = handler !== undefined && knownEffectWatch.getStore() === undefined;
+      const refuses =
+        handler !== undefined && caller !== "outbox.setTimer" && knownEffectWatch.getStore() === undefined;
       const effects = refuses ? known.map((effect) => failingIfEndedUnsent(name, effect)) : known;
       placed.push({ store: own.store, given, effects });
     }

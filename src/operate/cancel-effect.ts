@@ -1,6 +1,7 @@
 import { createLog } from "../observe/log.ts";
-import { checkTarget } from "../outbox/check-effect.ts";
+import { checkTarget, withAddress } from "../outbox/check-effect.ts";
 import { explainUnknown } from "../outbox/explain-unknown.ts";
+import { asLatestRuns } from "../outbox/timer-id.ts";
 import { transaction, undone } from "../store/connection.ts";
 import { cancelEffect, type CancelAnswer, type ChangeIn } from "../store/effects/cancel.ts";
 import { insertDecision, type Decider } from "../store/quarantine/decision.ts";
@@ -20,7 +21,7 @@ export async function cancelOrStop(
   by: Decider | "dry run",
 ): Promise<CancelEnd> {
   const decider = by === "dry run" ? undefined : checkedDecider(by);
-  const effect = checkTarget(undefined, name);
+  const effect = withAddress((await asLatestRuns(store, [checkTarget(undefined, name)]))[0]!);
   const { destination, tenant, producer, id } = effect;
   return transaction<CancelEnd>(store, async (connection) => {
     const query: ChangeIn["query"] = async (text, values) => ({ rows: await connection.rows(text, values) });

@@ -4,6 +4,7 @@ import type { Identity } from "../message/message.ts";
 import { refuseNearNames } from "../util/options/unknown-names.ts";
 import { showValue } from "../util/show-value.ts";
 import { derivedEffectId, effectDigest } from "../outbox/effect-id.ts";
+import { asLatestRuns } from "../outbox/timer-id.ts";
 import { effectEnds } from "../store/effects/effect-results.ts";
 import type { Store } from "../store/store.ts";
 
@@ -45,7 +46,7 @@ export async function effectResults(
   store: Store,
   effects: readonly EffectName[],
 ): Promise<readonly EffectResult[]> {
-  const named = effects.map((effect, index) => {
+  const names = effects.map((effect, index) => {
     const { destination, tenant = "", producer, id } = effect;
     const name = { destination, tenant, producer, id };
     // With a misspelt tenant, it would be another effect.
@@ -54,9 +55,12 @@ export async function effectResults(
       if (typeof value === "string") continue;
       throw invalidOption(`effects[${index}].${field} must be a text, not ${showValue(value)}.`);
     }
-    const digest = effectDigest(destination, { tenant, producer, id });
-    return { digest, destination, tenant, producer, id };
+    return name;
   });
+  const named = (await asLatestRuns(store, names)).map((name) => ({
+    ...name,
+    digest: effectDigest(name.destination, name),
+  }));
   const ends = new Map((await effectEnds(store, named)).map((end) => [end.digest, end]));
   return named.map(({ digest }) => {
     const end = ends.get(digest);

@@ -1,6 +1,7 @@
 import { invalidOption } from "../errors.ts";
 import { identityDigest } from "../message/identity.ts";
 import { derivedEffectId, isDerivedEffectId } from "../outbox/effect-id.ts";
+import { asLatestRuns } from "../outbox/timer-id.ts";
 import { effectEnds } from "../store/effects/effect-results.ts";
 import { findByWireId } from "../store/explain/by-wire-id.ts";
 import { effectsOfMessage } from "../store/explain/effects-of-message.ts";
@@ -168,7 +169,7 @@ export async function explain(
     : await (redaction === undefined ? findNames : allNames)(store, id, request);
   const ofDigest = names.length === 0 && (await effectSentAs(store, { ...request, id: `sha256-${id}` }));
   if (ofDigest) return explain(store, ofDigest, redaction);
-  const all = await explainNamed(store, names, redaction);
+  const all = await explainNamed(store, (await ifAllowed(asLatestRuns(store, names))) ?? names, redaction);
   if (redaction === undefined) return all;
   if (exact && request.consumer !== undefined && all[0]?.state === "unknown") {
     const stored = await storedIdentity(store, request.consumer, { tenant, producer, id });

@@ -14,8 +14,15 @@ export interface EffectInput {
    * a Map or NaN, are refused.
    */
   readonly json?: unknown;
-  /** Effects with the same tenant, key and destination are sent in order, one after another. */
-  readonly key?: string | undefined;
+  /**
+   * Effects with the same tenant, key and destination are sent in order, one after another. `null`: it has no key. Default: none, but a
+   * handler's delayed effect for a route gets the key of the handler's message.
+   *
+   * @remarks
+   * That key is not inherited if the effect is for another tenant. In `handleBatch`, a delayed effect for a route must have `key` if any
+   * message of its tenant has a key. Otherwise the call throws `invalid-effect`.
+   */
+  readonly key?: string | null | undefined;
   /** The effect's type, such as `receipt.requested`. */
   readonly type?: string | undefined;
   /**
@@ -43,6 +50,16 @@ export interface EffectInput {
   readonly notBefore?: Date | undefined;
   /** Do not send the effect later than this many milliseconds after the request. It includes the delay, so it must be longer. Default: no limit. */
   readonly lifetimeMs?: number | undefined;
+}
+
+/** A message that one of the consumer's own routes gets at a later time. */
+export interface TimerInput extends Omit<EffectInput, "delayMs"> {
+  /** The timer's id, 1 to 1,000 bytes. Derive it from your data (`reminder/${visit}`), so that a later call finds the timer. */
+  readonly id: string;
+  /** The name of a destination that is a route, such as `remind: { route: "remind" }`. */
+  readonly destination: string;
+  /** When the timer runs. A time in the past means now. */
+  readonly notBefore: Date;
 }
 
 /** Which effect to cancel. */

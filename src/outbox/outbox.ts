@@ -1,5 +1,5 @@
 import type { CancelAnswer, ReplaceAnswer } from "../store/effects/cancel.ts";
-import type { EffectInput, EffectTarget, SentEffect } from "./effect.ts";
+import type { EffectInput, EffectTarget, SentEffect, TimerInput } from "./effect.ts";
 
 /** An outbox for your own transactions, whatever its destinations. `consumer.outbox` has the types of your destinations. */
 export interface Outbox {
@@ -14,6 +14,8 @@ export interface Outbox {
   send(tx: unknown, effect: EffectInput): Promise<SentEffect>;
   /** Stores many effects in one statement. If it rejects, roll back, because some of them may be stored. */
   sendAll(tx: unknown, effects: readonly EffectInput[]): Promise<readonly SentEffect[]>;
+  /** Sets a timer in your open transaction, whether none exists with this id, or one waits, was cancelled or has run. */
+  setTimer(tx: unknown, timer: TimerInput): Promise<void>;
   /**
    * Cancels an effect in your open transaction, and says whether that came in time. A rollback undoes it. Requesting the same id again
    * does not bring the effect back.

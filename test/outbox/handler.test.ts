@@ -160,7 +160,11 @@ test("effects of pending messages are asked for in the transaction that takes th
 });
 
 test("each bundle stays below 4 MiB, whatever other destinations get", () => {
-  const check = { destination: () => undefined, body: <Effect>(effect: Effect) => effect };
+  const check = {
+    destination: () => undefined,
+    isRoute: () => false,
+    body: <Effect>(effect: Effect) => effect,
+  };
   const effects = collectEffects({ producer: "accounting", headers: undefined, check });
   const outbox = effects.open(0, digestOf("m1"));
   const payload = "x".repeat(1_000_000);

@@ -16,6 +16,7 @@ export const testOutbox = ({ store, producer, headers, logger }: TestOutboxOptio
     producer,
     headers,
     log: createLog(logger),
-    check: { destination: () => undefined, body: (effect) => effect },
+    check: { destination: () => undefined, isRoute: () => false, body: (effect) => effect },
+    calledBy: () => ({ consumer: producer }),
     place: (_tx, effects) => Promise.resolve([{ store, given: effects, effects }]),
   });

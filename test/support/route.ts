@@ -69,7 +69,7 @@ export class TestRoute<Data = unknown, Db = unknown> {
       share: createShare(),
       hasNeighbours: false,
       eventsWithIds: [],
-      checkEffect: { destination: nothing, body: (effect) => effect },
+      checkEffect: { isRoute: () => false, destination: nothing, body: (effect) => effect },
       watch: new RouteWatch([{ name, names }], log),
     };
     // Wrong options throw now.

@@ -10,6 +10,7 @@ import type { HandlerTx } from "../handler.ts";
 import { idDigestOf, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { asRequestedBefore, asSentBefore, type Requested } from "./effect-relatives.ts";
+import { setTimers, type AskedTimer } from "./handler-timers.ts";
 import {
   noteTakenWithoutTenant,
   withoutTenant,
@@ -28,13 +29,20 @@ export interface OutboxCall extends TenantSource {
   readonly subject: unknown;
 }
 
+/** An effect to change, and the calls that must be made before that. */
+interface Change<Effect> {
+  readonly effect: Effect;
+  readonly earlier: readonly Requested[];
+  readonly timers: readonly AskedTimer[];
+}
+
 /**
  * Cancels or replaces an effect in a handler's transaction. `earlier`: effects that were asked for in this transaction. They are stored
  * first, so that the change finds them. Storing them again at the end adds nothing, unless a savepoint has undone this.
  */
 export async function changeEffect<Effect extends EffectAddress & Inheriting & Sought, Answer>(
   { context, tx, item, tenant }: OutboxCall,
-  { effect, earlier }: { readonly effect: Effect; readonly earlier: readonly Requested[] },
+  { effect, earlier, timers }: Change<Effect>,
   change: (tx: ChangeIn, effect: Effect) => Promise<Answer>,
 ): Promise<Answer> {
   const { store, settings } = context;
@@ -44,6 +52,7 @@ export async function changeEffect<Effect extends EffectAddress & Inheriting & S
     const { text, values = [] } = await sendStatement(store, undefined, effects, false);
     await query(text, values);
   }
+  if (timers.length > 0) await setTimers(tx, timers, { isEarly: true });
   const within: ChangeIn = { store, query, cause: item && causeOf(context.name.consumer, item) };
   const forms = effect.inheritsTenant === true ? [effect, withoutTenant(effect)] : [effect];
   const requested = await asRequestedBefore(

@@ -7,10 +7,18 @@ import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { descentOf } from "../../message/descent.ts";
 import { asSentBefore, failingIfEndedUnsent } from "./effect-relatives.ts";
+import { setTimers } from "./handler-timers.ts";
 import type { SentStatement, Stage } from "./run-handlers.ts";
 
-/** Stores all effects that the handlers of a transaction asked for. The answers are not waited for. */
-export async function sendEffects(
+/** Stores all effects and timers that the handlers of a transaction asked for. */
+export async function sendEffects(context: LaneContext, stage: Stage, items: Batch): Promise<void> {
+  await storeEffects(context, stage, items);
+  const timers = stage.effects.timers();
+  if (timers.length > 0) await setTimers(stage.tx, timers, { isEarly: false });
+}
+
+/** The answers are not waited for. */
+async function storeEffects(
   context: LaneContext,
   { tx, effects, statements }: Stage,
   items: Batch,

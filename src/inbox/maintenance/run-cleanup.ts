@@ -105,7 +105,7 @@ async function prepare(store: StoreCore, { pace, onStart }: CleanupRunOptions): 
 }
 
 async function jobsOf(store: StoreCore, { task, firstToday }: TaskLease): Promise<readonly CleanupJob[]> {
-  if (task === "effects") return [await oldEffects(store), ...(await scrubHistory(store))];
+  if (task === "effects") return [...(await oldEffects(store)), ...(await scrubHistory(store))];
   const jobs = [await oldMessages(store), ...(await oldHistory(store))];
   return firstToday ? [...jobs, ...(await leftovers(store))] : jobs;
 }

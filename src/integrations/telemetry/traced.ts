@@ -140,6 +140,8 @@ const withTrace = (given: HandlerContext): HandlerContext => ({
   ...given,
   outbox: {
     send: (effect) => given.outbox.send({ ...effect, headers: { ...traceHeaders(), ...effect.headers } }),
+    setTimer: (timer) =>
+      given.outbox.setTimer({ ...timer, headers: { ...traceHeaders(), ...timer.headers } }),
     cancel: (effect) => given.outbox.cancel(effect),
     replace: (effect) =>
       given.outbox.replace({ ...effect, headers: { ...traceHeaders(), ...effect.headers } }),

@@ -77,13 +77,19 @@ export async function sendEffects(
     store,
     tx,
     proof,
-  }: { readonly store: StoreFacts; readonly tx: UserTransaction; readonly proof: string | undefined },
+  }: {
+    readonly store: StoreFacts;
+    readonly tx: {
+      query(text: string, values: readonly unknown[]): Promise<{ readonly rows: readonly unknown[] }>;
+    };
+    readonly proof: string | undefined;
+  },
   effects: readonly NewEffect[],
 ): Promise<ReadonlyMap<string, string>> {
   const { text, values } = await sendStatement(store, proof, effects, false);
   // Otherwise a tenant's effect with the same id would count as this effect.
   const isDeclared = effects.some(({ tenant }) => tenant === "");
-  const { rows } = await tx.query(isDeclared ? `${text} where ${markingAsDeclared}` : text, values);
+  const { rows } = await tx.query(isDeclared ? `${text} where ${markingAsDeclared}` : text, values ?? []);
   noteRequests(store.schema, effects);
   const known = exceptionList<[digest: string, fingerprint: string | null]>(sending.exceptions(rows, values));
   return new Map(known.map(([digest, fingerprint]) => [digest, fingerprint ?? ""]));

@@ -8,7 +8,8 @@ const cutSql = "select to_json(statement_timestamp() - $1::float8 * interval '1 
 /**
  * By a scan of some pages, because every request would have to write an index on the time. Effects stay while they wait, and if an
  * attempt or a decision is younger than the window: see waiting_pkey, attempt_digest and quarantine_digest. `is true` hides effect_requested,
- * which remembers the times of deleted rows, so that each part would read most of the table.
+ * which remembers the times of deleted rows, so that each part would read most of the table. The first run of a timer stays as long as
+ * its latest run, because a request with the timer's id looks for the first.
  */
 const deleteSql = `
 with gone as (
@@ -18,6 +19,9 @@ with gone as (
      and not exists (select from inbox.attempt a where a.digest = f.digest and a.at >= ${cut} offset 0)
      and not exists (select from inbox.quarantine q
                       where q.digest = f.digest and (q.status = 'open' or q.decided_at >= ${cut}) offset 0)
+     and not exists (select from inbox.timer t
+                      where t.digest = f.digest and t.run_digest <> f.digest
+                        and exists (select from inbox.effect r where r.digest = t.run_digest offset 0) offset 0)
   returning f.digest
 ), attempts as (
   delete from inbox.attempt a where a.digest = any (array(select gone.digest from gone))
@@ -32,10 +36,25 @@ case when t.requested_at >= ${cut} then t.requested_at
      else greatest((select max(a.at) from inbox.attempt a where a.digest = t.digest and a.at >= ${cut}),
                    (select max(q.decided_at) filter (where q.decided_at >= ${cut}) from inbox.quarantine q where q.digest = t.digest)) end`;
 
-/** Effects that are older than their window, with their attempts and keys. There are none if the window has no end. */
-export async function oldEffects(store: StoreCore): Promise<CleanupJob> {
+/** By a scan of some pages. A timer stays as long as its latest run. */
+const deleteTimersSql = `
+delete from inbox.timer t
+ where t.ctid >= $1::text::tid and t.ctid < $2::text::tid and t.used_at < ${cut}
+   and not exists (select from inbox.effect f where f.digest = t.run_digest offset 0)`;
+
+const timerSince = `case when t.used_at >= ${cut} then t.used_at end`;
+
+/** Effects that are older than their window, with their attempts, keys and timers. There are none if the window has no end. */
+export async function oldEffects(store: StoreCore): Promise<readonly CleanupJob[]> {
   const windowMs = await effectsWindow(store);
-  if (windowMs === undefined) return { ranges: [], delete: () => Promise.resolve(0) };
+  if (windowMs === undefined) return [];
   const before = await onlyValue<string>(query(store, cutSql, [windowMs]));
-  return oldStretches(store, { name: "effect", key: "digest", since, deleteSql }, before);
+  return [
+    await oldStretches(store, { name: "effect", key: "digest", since, deleteSql }, before),
+    await oldStretches(
+      store,
+      { name: "timer", key: "digest", since: timerSince, deleteSql: deleteTimersSql },
+      before,
+    ),
+  ];
 }

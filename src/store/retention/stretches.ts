@@ -4,7 +4,7 @@ import { pagesPerStretch, rangesOf } from "./old-messages.ts";
 
 /** A table that the cleanup scans in stretches, as it does the ledger. In each expression, `t` is a row, and `$3` is the cut. */
 export interface ScannedTable {
-  readonly name: "effect" | "response" | "attempt" | "quarantine";
+  readonly name: "effect" | "timer" | "response" | "attempt" | "quarantine";
   /** The first column of an index. */
   readonly key: string;
   /** SQL: a row needs another look once the cut has passed this time. With a null, that is the time of this run. */

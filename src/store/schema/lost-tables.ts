@@ -32,6 +32,7 @@ export const tablesByVersion = (): Readonly<Record<number, readonly string[]>> =
   64: ["confirmation"],
   75: ["route_identity"],
   82: ["result_route"],
+  90: ["timer"],
 });
 
 /** Returns the tables of a schema at this version. */

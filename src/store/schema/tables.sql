@@ -493,6 +493,22 @@ create table inbox.effect (
 );
 create index effect_requested on inbox.effect using brin (requested_at);
 
+-- One row for each timer that a program has set, cancelled or replaced. Each run of a timer is an effect of its own.
+create table inbox.timer (
+  -- As in effect, for the id that the program uses.
+  digest      uuid not null,
+  used_at     timestamptz not null default now(),
+  -- The effect of its latest run, whose id ends with suffix. Null: setTimer has never set it.
+  run_digest  uuid,
+  suffix      text collate "C" not null default '',
+  -- A digest of the time and the body that this run was set to.
+  request     text collate "C",
+  -- For the last 1,000 calls in handlers, newest first: a digest of the message, and the call's transaction and answer.
+  causes      uuid[] not null default '{}',
+  calls       text[] not null default '{}',
+  constraint timer_pkey primary key (digest)
+);
+
 -- The effects of one transaction for one destination, stored as a single row. The relay unpacks it into effect and waiting. This
 -- is what makes an effect cheap for the handler that requests it.
 create table inbox.effect_bundle (

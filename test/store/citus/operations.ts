@@ -8,11 +8,13 @@ import { replayedHistoryOperations } from "./replayed-history-operations.ts";
 import { resendOperations } from "./resend-operations.ts";
 import { resultOperations } from "./result-operations.ts";
 import { routeOperations } from "./route-operations.ts";
+import { timerOperations } from "./timer-operations.ts";
 import { topUpOperations } from "./top-up-operations.ts";
 
 /** Every operation that sends SQL. `statements.test.ts` finds statements that none of them sends. */
 export const operations: Operations = {
   ...firstOperations,
+  ...timerOperations,
   ...messageOperations,
   ...peopleOperations,
   ...routeOperations,

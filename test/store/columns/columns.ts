@@ -137,6 +137,7 @@ export const ownText: Readonly<Record<string, string>> = {
   stretch: "table_name",
   tally: "consumer outcome",
   timeline: "server",
+  timer: "suffix request calls",
   unsorted_queue: "queue",
   waiting: "queue state payload_key_id fingerprint_mode fingerprint last_code source overtaken_as",
   worker: "queue source release failing_routes process",

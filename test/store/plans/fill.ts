@@ -31,6 +31,7 @@ const fillers: Readonly<Record<string, readonly string[]>> = {
   effect: [
     `insert into effect (digest, position, fingerprint) select ${digest}, ${position} + size, '' from numbers`,
   ],
+  timer: [`insert into timer (digest, run_digest) select ${digest}, ${digest} from numbers`],
   effect_key: [`insert into effect_key select ${digest}, ${digest}, ${digest}, false from numbers`],
   effect_bundle: [
     `insert into effect_bundle select ${position} + 2 * size, now(), '>bundled', 1, '{""}', '{filler}', array[n]::text, '{null}', '{null}', '{null}', '{"{}"}', '{null}' from numbers`,

@@ -1,0 +1,31 @@
+// A timer's first run has the timer's id. Each later run adds a suffix, so that its message is new to the inbox, whichever release relays it.
+import { hash } from "node:crypto";
+import type { StoreCore } from "../store/connection.ts";
+import { runSuffixes, type TimerRecord } from "../store/effects/timers.ts";
+import type { Identity } from "../message/message.ts";
+import { effectDigest } from "./effect-id.ts";
+
+/** Leaves room for a suffix within the limit of an id. */
+export const maxTimerIdBytes = 1_000;
+
+/** The suffix of a timer's next run. Calls that overlap in one transaction get the same suffix, and so cannot make two runs. */
+export const nextSuffix = ({ suffix, transaction }: TimerRecord): string =>
+  `#run-${hash("sha256", `${suffix} ${transaction}`, "hex").slice(0, 16)}`;
+
+/** Gives a call the id of its timer, if it has that of a run. A handler may pass on `message.id`. */
+export function withTimerId<Call extends { readonly id: string }>(call: Call): Call {
+  const id = typeof call?.id === "string" ? call.id.replace(/#run-[0-9a-f]{16}$/, "") : undefined;
+  return id === undefined || id === call.id ? call : { ...call, id };
+}
+
+/** Gives each timer among these effects the id of its latest run. */
+export async function asLatestRuns<Name extends Identity & { readonly destination?: string | undefined }>(
+  store: StoreCore,
+  names: readonly Name[],
+): Promise<readonly Name[]> {
+  const digests = names.map((name) => name.destination && effectDigest(name.destination, name));
+  const effects = digests.flatMap((digest) => digest || []);
+  if (effects.length === 0) return names;
+  const suffixes = await runSuffixes(store, effects);
+  return names.map((name, at) => ({ ...name, id: name.id + (suffixes.get(digests[at] ?? "") ?? "") }));
+}

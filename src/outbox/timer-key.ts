@@ -1,0 +1,36 @@
+import { InboxError } from "../errors.ts";
+import { hasStandInKey } from "../message/keyless.ts";
+import type { Message } from "../message/message.ts";
+import type { AskedEffect } from "../store/effects/effect.ts";
+import { showValue } from "../util/show-value.ts";
+import type { EffectInput } from "./effect.ts";
+
+type Keyed = Pick<Message, "tenant" | "key">;
+
+/** The message whose handler requests an effect, with its stored key, or the messages of a batch. */
+export type KeySource = Keyed | readonly Keyed[];
+
+/**
+ * Returns the key that an effect gets from its message. Only a delayed effect for a route gets one, and only if its call has no `key`.
+ * Throws `invalid-effect` in a batch.
+ */
+export function inheritedKey(
+  source: KeySource | undefined,
+  effect: AskedEffect,
+  call: Pick<EffectInput, "key" | "delayMs" | "notBefore">,
+): string | undefined {
+  if (source === undefined || effect.mayBePassed !== true || call.key !== undefined) return undefined;
+  // By the call, because a time that has passed leaves the effect without a delay.
+  if (call.delayMs === undefined && call.notBefore === undefined) return undefined;
+  const keyOf = (message: Keyed): string | undefined =>
+    message.tenant === effect.tenant && !hasStandInKey(message) ? message.key : undefined;
+  if ("tenant" in source) return keyOf(source);
+  // Also if all messages have the same key: which messages meet in a batch is chance.
+  if (source.some((message) => keyOf(message) !== undefined))
+    throw new InboxError(
+      "invalid-effect",
+      `The timer ${showValue(effect.id)} needs a key, because a batch can hold messages with several keys. ` +
+        "Pass key: message.key ?? null, or key: null for none.",
+    );
+  return undefined;
+}

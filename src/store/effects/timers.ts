@@ -1,0 +1,128 @@
+// Each run of a timer is an effect of its own. The table `timer` leads from the id that a program uses to the latest run.
+import { hexArray } from "../array.ts";
+import { queryByIndex, type StoreCore } from "../connection.ts";
+import { hexOf } from "../digest-sql.ts";
+import { inSchema } from "../in-schema.ts";
+import type { ChangeIn } from "./cancel.ts";
+
+/** By `timer_pkey`. The update takes the row's lock, and fails above `read committed` if another transaction has changed the row. */
+const lockSql = `
+insert into inbox.timer (digest) values ($1::text::uuid) on conflict (digest) do update set used_at = excluded.used_at`;
+
+/** By primary keys. It is a statement of its own, so that it sees what the lock has waited for. */
+const recordSql = `
+select extract(epoch from now())::text as "transaction", (t.run_digest is not null)::text as "wasSet", t.request,
+       case when exists (select from inbox.effect f where f.digest = t.run_digest offset 0) then t.suffix else '' end as suffix,
+       t.calls[array_position(t.causes, $2::text::uuid)] as "call"
+  from inbox.timer t where t.digest = $1::text::uuid`;
+
+/** By `timer_pkey`. */
+const noteCallSql = `
+update inbox.timer set causes = (array[$2::text::uuid] || causes)[1:1000], calls = (array[$3::text] || calls)[1:1000]
+ where digest = $1::text::uuid`;
+
+/** The same. */
+const noteRunSql = `
+update inbox.timer set run_digest = $2::text::uuid, suffix = $3::text, request = $4::text where digest = $1::text::uuid`;
+
+/** By primary keys and attempt_digest. Always one row. */
+const runSql = `
+select case when w.state in ('ready', 'scheduled')
+                 and not exists (select from inbox.cancellation c
+                                  where c.queue = w.queue and c.slot = w.slot and c.position = w.position and c.pending offset 0) then 'waiting'
+            when exists (select from inbox.attempt a where a.digest = f.digest and a.outcome = 'sent' offset 0) then 'sent'
+            when f.digest is not null then 'stopped' else 'unknown' end as state,
+       w.message_key as "key", exists (select from inbox.ledger m where m.digest = any ($2::text::uuid[]) offset 0)::text as "hasMessage"
+  from (select) one
+  left join lateral (select f.digest, f.position from inbox.effect f where f.digest = $1::text::uuid offset 0) f on true
+  left join lateral (select w.queue, w.slot, w.position, w.state, w.message_key from inbox.waiting w where w.position = f.position offset 0) w on true`;
+
+/** By primary keys. */
+const suffixesSql = `
+select ${hexOf("t.digest")} as digest, t.suffix from inbox.timer t
+ where t.digest = any ($1::text::uuid[]) and exists (select from inbox.effect f where f.digest = t.run_digest offset 0)`;
+
+/** What the table knows of a timer. */
+export interface TimerRecord {
+  /** The digest of the id that the program uses. */
+  readonly digest: string;
+  /** Names the current transaction. */
+  readonly transaction: string;
+  /** Whether `setTimer` has ever set it. */
+  readonly wasSet: boolean;
+  /** The id of its latest run is the timer's id with this ending. It is empty for the first run. */
+  readonly suffix: string;
+  /** A digest of the time and the body that the latest run was set to. */
+  readonly request: string | undefined;
+  /** What the message was told, if it has made a call for this timer in an earlier transaction. */
+  readonly earlierAnswer: string | undefined;
+}
+
+/** Where a run stands. `stopped`: it is cancelled, expired, discarded or in quarantine. */
+export interface RunState {
+  readonly state: "unknown" | "waiting" | "sent" | "stopped";
+  readonly key: string | undefined;
+  /** Whether the inbox has a message with the run's id. That may outlast the effect. */
+  readonly hasMessage: boolean;
+}
+
+type Row = Readonly<Record<string, string | null | undefined>>;
+
+const firstRow = async (tx: ChangeIn, sql: string, values: readonly unknown[]): Promise<Row> =>
+  (await tx.query(inSchema(sql, tx.store.schema), values)).rows[0] as Row;
+
+/** Keeps other transactions from changing a timer until this one ends. `cause`: the digest of the message that makes the call. */
+export async function lockTimer(
+  tx: ChangeIn,
+  digest: string,
+  cause: string | undefined,
+): Promise<TimerRecord> {
+  await firstRow(tx, lockSql, [digest]);
+  const row = await firstRow(tx, recordSql, [digest, cause ?? null]);
+  const transaction = row["transaction"]!;
+  const [calledIn, answer] = row["call"]?.split(" ") ?? [];
+  return {
+    digest,
+    transaction,
+    wasSet: row["wasSet"] === "true",
+    suffix: row["suffix"]!,
+    request: row["request"] ?? undefined,
+    earlierAnswer: calledIn === transaction ? undefined : answer,
+  };
+}
+
+/** Records that a message has made a call for a locked timer. */
+export const noteCall = (
+  tx: ChangeIn,
+  timer: TimerRecord,
+  call: { cause: string; answer: string },
+): Promise<unknown> =>
+  firstRow(tx, noteCallSql, [timer.digest, call.cause, `${timer.transaction} ${call.answer}`]);
+
+/** Records the latest run of a locked timer. */
+export const noteRun = (
+  tx: ChangeIn,
+  timer: TimerRecord,
+  run: Pick<TimerRecord, "digest" | "suffix" | "request">,
+): Promise<unknown> => firstRow(tx, noteRunSql, [timer.digest, run.digest, run.suffix, run.request ?? null]);
+
+/** Reads where a run stands. `messages`: the digests that its message may have. */
+export async function readRun(tx: ChangeIn, digest: string, messages: readonly string[]): Promise<RunState> {
+  const row = await firstRow(tx, runSql, [digest, hexArray(messages)]);
+  return {
+    state: row["state"] as RunState["state"],
+    key: row["key"] ?? undefined,
+    hasMessage: row["hasMessage"] === "true",
+  };
+}
+
+/** The suffixes of the latest runs of those effects that are timers, by their digests. */
+export async function runSuffixes(
+  store: StoreCore,
+  digests: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
+  const rows = await queryByIndex<{ digest: string; suffix: string }>(store, suffixesSql, [
+    hexArray(digests),
+  ]);
+  return new Map(rows.map(({ digest, suffix }) => [digest, suffix]));
+}
