@@ -49,6 +49,6 @@ export const withMembers: readonly string[] = mainGroups.flatMap(({ objects }) =
 
 /** The types with which the pages in `docs/reference/options/` begin. */
 export const declaredTypes: readonly string[] = names(
-  "ConsumerDefinition RouteDefinition Webhook OwnDestination MadeDestination RetryOptions StartOptions ConsumerChanges " +
+  "ConsumerDefinition RouteDefinition Webhook Schedule OwnDestination MadeDestination RetryOptions StartOptions ConsumerChanges " +
     "Message RouteContext RouteOutbox HandlerEffect Effect",
 );

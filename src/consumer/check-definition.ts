@@ -24,6 +24,7 @@ import type { DestinationDefinition, MadeDestination, OwnDestination } from "./d
 import { historyWindow } from "./history-window.ts";
 import { checkRouteNames, isRouteDestination } from "./own-routes.ts";
 import type { Webhook } from "./route-definition.ts";
+import { checkScheduledRoute } from "./schedules/schedule-option.ts";
 import { refuseSharedTypes } from "./shared-types.ts";
 
 export { makesPool, type AnyRoute } from "./definition-rules.ts";
@@ -50,6 +51,9 @@ export function checkDefinition(definition: ConsumerDefinition): void {
     retentionFrom(definition.retention);
   }
   checkEach("routes", routes, checkRoute);
+  checkEach("routes", routes, (name, route) => {
+    if (route.schedule !== undefined) checkScheduledRoute(name, route, definition);
+  });
   checkEach("routes", routes, (_, route) => checkIgnoredStatus(route, definition));
   checkEach("routes", routes, (_, { history }) => void historyWindow(history, definition.retention));
   checkEach("destinations", destinations, checkDestination);

@@ -22,6 +22,7 @@ import { replaceDestinations } from "./replace-destinations.ts";
 import type { SenderWebhook } from "./route-definition.ts";
 import { overrideWarnings, withoutOverrides } from "./route-overrides.ts";
 import { createRoute, opening, type Route } from "./route.ts";
+import type { Schedule, Tick } from "./schedules/schedule-option.ts";
 import { atFirstUse } from "./setup.ts";
 import { reportStrays, startConsumer, type StartOptions } from "./start-consumer.ts";
 import { resolveRoutes } from "./with-sender.ts";
@@ -37,12 +38,12 @@ export interface Consumer<
   /** Requests, cancels and replaces effects in your own transactions, with the consumer's schemas, keys, producer and `validate`. */
   readonly outbox: ConsumerOutbox<Effects>;
   /**
-   * Starts all that it declares: sources, webhooks, a worker for each route, the relay and the cleanup. SIGTERM stops them, and closes the
+   * Starts all that it declares: sources, webhooks, schedules, a worker for each route, the relay and the cleanup. SIGTERM stops them, and closes the
    * consumer. Rejects for wrong options, and if the database is away or has not been migrated. Await the service's `finished`.
    */
   start(options?: StartOptions): Promise<Service>;
   /**
-   * Does what is due, and returns: applies stored messages, sends effects, deletes old ids, and calls `onProblem`. Call it from a schedule
+   * Does what is due, and returns: applies ticks and stored messages, sends effects, deletes old ids, and calls `onProblem`. Call it from a schedule
    * where no process keeps running. It does not read a route's `source`: those messages stay at the broker until a process calls `start`.
    */
   runDue(options: RunDueOptions): Promise<DueReport>;
@@ -102,11 +103,12 @@ export function defineConsumer<
   const FailureRoutes = object,
   Kind = unknown,
   const ResultRoutes = object,
+  Schedules = object,
 >(
   definition: GivenDefinition<
     Pool,
     Orm,
-    OrEvents<Complete<Payloads, Routes>, Events>,
+    OrEvents<OrTicks<Complete<Payloads, Routes>, Schedules>, Events>,
     Complete<Bodies & Routed<Targets, Payloads>, Destinations>,
     NoInfer<"orm" extends Given ? Orm : undefined>,
     Allowed<Destinations, Routes, Targets, FailureRoutes, ResultRoutes>
@@ -114,6 +116,7 @@ export function defineConsumer<
     Partial<Record<Given, unknown>> & {
       readonly routes?: Record<Routes, unknown> &
         Stating<"validate", Payloads> &
+        Stating<"schedule", Schedules> &
         Sending<Events> &
         NotAnswering<Kind>;
       readonly destinations?: Record<Destinations, unknown> &
@@ -169,6 +172,17 @@ type OrEvents<Schemas, Events> = NoInfer<{
       : unknown
     : Schemas[Name];
 }>;
+
+/** A route with a schedule and without `validate` gets ticks. The type `RouteDefinition` only says that a route may have one. */
+type OrTicks<Schemas, Schedules> = {
+  [Name in keyof Schemas]: unknown extends Schemas[Name]
+    ? Name extends keyof Schedules
+      ? string | Schedule extends Schedules[Name]
+        ? unknown
+        : StandardSchemaV1<Tick>
+      : unknown
+    : Schemas[Name];
+};
 
 /** An open consumer, and what has been started on it. */
 interface Session {
@@ -247,7 +261,8 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
       const opened = await own.open();
       const workers = [...opened.routes.values()].map((route) => route.work.bind(route));
       const relay = await own.forCalls();
-      return runDueWith({ ...options, workers, relay }, (store) => recordRetention(opened, store));
+      const { schedules } = opened;
+      return runDueWith({ ...options, workers, relay, schedules }, (store) => recordRetention(opened, store));
     },
     route(name) {
       const route = routes.get(name);

@@ -29,6 +29,7 @@ import type { MadeDestination, OwnDestination, RouteDestination } from "./destin
 import { destinationWindow } from "./history-window.ts";
 import { identityParts } from "./identity/route-identity.ts";
 import type { RouteOverrides, Webhook } from "./route-definition.ts";
+import { aSchedule } from "./schedules/schedule-option.ts";
 import { arePayloadKeys } from "../store/sealer.ts";
 
 /** A route, whatever its types. */
@@ -123,6 +124,7 @@ export const routeRules: OptionRules<AnyRoute> = {
     "an object. Call a sender with its options, as in stripe({ secret })",
     (webhook: unknown) => !isFunction(webhook),
   ),
+  ...namesOnly({ schedule: aSchedule }),
   format: anything,
   keyless: anyOf("parallel"),
   sharesEvents: mustBe("false", (value) => value === false),

@@ -14,6 +14,7 @@ import type { DbOf } from "../orm/db-of.ts";
 import type { DeadLetters } from "./dead-letters.ts";
 import type { Addressed, EffectsOf, RouteOutbox } from "./destination-definition.ts";
 import type { RouteIdentity } from "./identity/route-identity.ts";
+import type { Schedule } from "./schedules/schedule-option.ts";
 import type { Setup } from "./setup.ts";
 
 /** What a route's handler gets besides its message. `Orm`: the type of your ORM. `Bodies`: each destination or its schema, by name. */
@@ -92,13 +93,30 @@ interface UnknownUntilYouAnnotateTheParameterOfOrm {}
 /** `Orm` is `never` until TypeScript has inferred it. Until then any handler fits a route, and the second check decides. */
 type DbOrHint<Orm> = [Orm] extends [never] ? UnknownUntilYouAnnotateTheParameterOfOrm : DbOf<Orm>;
 
-/** One way by which messages reach a handler. Without a `source` or a `webhook`, it gets its messages from files or from your code. */
+/** One way by which messages reach a handler. Without a `source`, a `webhook` or a `schedule`, it gets its messages from files or from your code. */
 export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = object>
   extends RouteOverrides, Pick<RunOptions, "mode" | "maxInHand" | "maxInHandBytes" | "kept"> {
   /** Makes the source that reads a broker: `(route) => rabbitmq({ ...route, client, queue })`. */
   readonly source?: MakeSource | undefined;
   /** Takes the messages as HTTP requests: `stripe({ secret })` or another sender of `transactional-inbox/senders`, or options of your own. */
   readonly webhook?: Webhook | undefined;
+  /**
+   * Gives the route a message, called a tick, at each time of a cron expression: `"0 2 * * *"` in UTC, or `{ cron, timeZone, missed }`.
+   * Each tick commits once, and ticks run one at a time, in order. See docs/advanced/later.md. Default: none.
+   *
+   * @remarks
+   * `start` and `runDue` store the ticks, by PostgreSQL's clock. A new schedule begins with its next tick. A tick that fails holds up the
+   * later ones while it is retried, but not once it is in quarantine.
+   *
+   * A changed expression begins with its next tick too, after the ticks that the old one has missed. If both have one time of day, the
+   * date of the change gets exactly one tick. During a rollout, the expression of the process that has started last holds, for as long as
+   * that process runs.
+   *
+   * If you remove the option and add it again later, the time in between counts as downtime, unless an operator has ended the schedule.
+   * All versions of a consumer, such as `billing@2` and `billing@3`, share the schedule, and only one of them gets each tick. A consumer
+   * with many schemas cannot have a schedule.
+   */
+  readonly schedule?: string | Schedule | undefined;
   /**
    * Says where each message has its id, which decides what a duplicate is, and where it has its key, type and tenant. Required for a
    * webhook without a sender, and for the built-in sources. `"idempotency-key"` is for requests to your own API.

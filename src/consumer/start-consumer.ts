@@ -94,6 +94,12 @@ export async function startConsumer(
     const parts = await partsOf(opened);
     const { port = usualPort(Object.keys(parts.receivers).length > 0) } = options;
     const service = await startService({ ...options, ...parts, port, close: closeAll });
+    // Only now, because a declaration holds for as long as the workers of its process run.
+    await opened.schedules?.start().catch(async (error: unknown) => {
+      if (closing !== undefined) return;
+      await service.stop();
+      throw error;
+    });
     reportMissingKey(opened);
     if (opened.routes.size === 0 && closing === undefined) stopCleaning = cleanWithoutRoutes(opened);
     return service;

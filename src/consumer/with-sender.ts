@@ -2,6 +2,7 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { senderIn } from "../message/senders/sender.ts";
 import { type AnyRoute } from "./check-definition.ts";
 import type { ConsumerDefinition } from "./definition.ts";
+import { withTickOptions } from "./schedules/schedule-option.ts";
 
 /** Makes a payload's JSON the message's `data`. The signature vouches for its shape. */
 const anyJson: StandardSchemaV1 = {
@@ -15,7 +16,7 @@ export function resolveRoutes(definition: ConsumerDefinition): ConsumerDefinitio
   if (typeof routes !== "object" || routes === null || Array.isArray(routes)) return definition;
   const resolved = Object.entries(routes).map(([name, route]): [string, AnyRoute] => [
     name,
-    route?.webhook ? withSender(route) : route,
+    route?.webhook ? withSender(route) : route?.schedule ? withTickOptions(route, definition) : route,
   ]);
   return { ...definition, routes: Object.fromEntries(resolved) };
 }

@@ -18,6 +18,16 @@ export const keyOfRoute = (storesAs: string, tenant: string): string =>
 /** The events of one request take turns under this key. It counts as a route's key, so a worker replaces it by that. */
 export const keyOfList = (listId: string): string => `${routeKeyPrefix}${listId})`;
 
+/** Release 0.13.0 takes this key for a partition's too. So it keeps the order of ticks, and one in quarantine holds up no other. */
+export const ticksKeyPrefix = `${prefix}ticks of `;
+
+/** The ticks of a schedule take turns under this key. */
+export const keyOfTicks = (schedule: string): string => `${ticksKeyPrefix}${schedule})`;
+
+/** Whether a message is a tick of a schedule. */
+export const hasTickKey = ({ key }: { readonly key?: string | undefined }): boolean =>
+  key?.startsWith(ticksKeyPrefix) === true;
+
 /** Whether a message came without a key, and has that of its partition or its route. */
 export const hasStandInKey = ({ key }: Pick<Message, "key">): boolean => key?.startsWith(prefix) === true;
 

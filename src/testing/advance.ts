@@ -45,15 +45,24 @@ export async function advance({ used, held }: Senders, ms: number, sender?: Cons
   const readAll = watchWaiting(used);
   const read = async (): Promise<WaitingRow[]> =>
     (await readAll()).filter((row) => row.destination === undefined || isSentBy(sender, row));
+  let nextTickAt = Infinity;
+  /** Stores the ticks that are due, and then reads what waits. */
+  async function readWithTicks(): Promise<WaitingRow[]> {
+    nextTickAt = Infinity;
+    for (const schedules of await used.schedules())
+      nextTickAt = Math.min(nextTickAt, (await schedules.store(undefined, used.clock.now())).nextAt);
+    return read();
+  }
   const move = async (byMs = 0): Promise<void> => used.clock.move(await used.stores(), byMs);
   const lagMs = (): number => performance.now() - used.clock.stop!.since;
 
   /**
    * Does what is due, and whatever follows from it at once. Messages go first, because a handler may cancel an effect. `exactMs`: until
-   * the next delay or counted retry ends. `otherMs`, or at most `lastMs`: until the next try in an outage, or the next turn of a rate limit.
+   * the next tick is due, or the next delay or counted retry ends. `otherMs`, or at most `lastMs`: until the next try in an outage, or the next turn of a rate limit.
    */
   async function runDue(): Promise<Record<"successes" | "exactMs" | "otherMs" | "lastMs", number>> {
-    for (let round = 0, successes = 0, rows = await read(); round < mostRounds;) {
+    for (const schedules of await used.schedules()) await schedules.declare(used.clock.now());
+    for (let round = 0, successes = 0, rows = await readWithTicks(); round < mostRounds;) {
       const call = new ScheduledCall({ timeLimitMs: 86_400_000, everyMs: undefined, lookEveryMs: 1 });
       for (const one of [call.messages, call.effects]) one.isUsedUp = () => one.wasUsed && lagMs() > roundMs;
       const before = stateOf(rows);
@@ -71,7 +80,7 @@ export async function advance({ used, held }: Senders, ms: number, sender?: Cons
       successes += ends.reduce((sum, end) => sum + end.outcomes.applied, settled + call.attempts.sent);
       const turnMs = (call.effects.dueInMs ?? Infinity) + lagMs();
       if (due.length + settled > 0) await move();
-      rows = await read();
+      rows = await readWithTicks();
       if (rows.filter(isDue).length >= due.length) round++;
       if (settled > 0 || stateOf(rows) !== before) continue;
       // An effect that is still due waits for a pause or a rate limit. The relay knows when those end.
@@ -79,7 +88,8 @@ export async function advance({ used, held }: Senders, ms: number, sender?: Cons
         (row) => row.state === "scheduled" && (row.dueInMs > 0 || (!row.destination && isInOutage(row))),
       );
       const all = [...later, ...held.firsts()];
-      const exactMs = soonest(all.map((one) => (isInOutage(one) ? Infinity : one.dueInMs)));
+      const tickMs = nextTickAt - used.clock.now();
+      const exactMs = soonest([tickMs, ...all.map((one) => (isInOutage(one) ? Infinity : one.dueInMs))]);
       const otherMs = soonest([turnMs, ...all.filter(isInOutage).map((one) => one.dueInMs)]);
       return { successes, exactMs, otherMs, lastMs: soonest(rows.map((row) => row.lastTryInMs)) };
     }

@@ -6,13 +6,14 @@ import { tablesAt } from "../store/schema/lost-tables.ts";
 /**
  * Writes an update for each table, apart from counts, migrations and the cleanup's notes. The horizon stays, because it is compared with
  * the times of messages. A service would keep reporting its sources as up to date, so those times stay too.
+ * Schedules follow the calendar, so they go by the kit's time instead.
  */
 const updatesSql = `
 select string_agg(name || '_moved as (update inbox' || '.' || name || ' set ' || changes || ')', ', ')
   from (select c.relname as name, string_agg(format('%1$I = %1$I - (table span)', a.attname), ', ') as changes
           from pg_class c join pg_attribute a on a.attrelid = c.oid and a.atttypid = 'timestamptz'::regtype
          where c.relnamespace = 'inbox'::regnamespace and c.relname = any ('{${tablesAt(Infinity).join()}}')
-           and c.relname !~ 'tally|migration|stretch' and a.attname not in ('horizon', 'caught_up_at', 'advanced_at')
+           and c.relname !~ 'tally|migration|stretch|schedule' and a.attname not in ('horizon', 'caught_up_at', 'advanced_at')
          group by c.relname) t`;
 
 /** Updated rows move to other pages, so the cleanup's notes about pages are void. */

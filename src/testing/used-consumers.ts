@@ -4,6 +4,7 @@ import type { Addressed } from "../consumer/destination-definition.ts";
 import type { OpenConsumer } from "../consumer/open-consumer.ts";
 import type { OpenRoute } from "../consumer/open-route.ts";
 import type { Route } from "../consumer/route.ts";
+import type { Schedules } from "../consumer/schedules/schedules.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import { clockOf, ownClock } from "../outbox/clock.ts";
 import type { StoreCore } from "../store/connection.ts";
@@ -91,6 +92,12 @@ export class UsedConsumers {
       for (const store of await storesOf(parts)) all.push({ parts, store });
     }
     return all;
+  }
+
+  /** Returns the schedules of each consumer that has some. */
+  async schedules(): Promise<readonly Schedules[]> {
+    const all = await Promise.all(this.#used.map(({ consumer }) => openPartsOf(consumer)));
+    return all.flatMap(({ schedules }) => schedules ?? []);
   }
 
   async stores(): Promise<readonly StoreCore[]> {

@@ -5,6 +5,7 @@ import type { Work, WorkOptions } from "../../inbox/run/work.ts";
 import { required, type OptionRules } from "../../util/options/option-rules.ts";
 import { aCallTime, ScheduledCall } from "../../queue/scheduled-call.ts";
 import type { Relay } from "../../relay/create-relay.ts";
+import type { Schedules } from "../schedules/schedules.ts";
 
 /** How much time a call of `runDue` has. */
 export interface RunDueOptions {
@@ -48,6 +49,7 @@ interface DueParts extends RunDueOptions {
   readonly workers: readonly ((options: WorkOptions) => Work)[];
   /** The consumer's relay, if it has destinations. */
   readonly relay: Relay | undefined;
+  readonly schedules?: Schedules | undefined;
 }
 
 /** What a call of `runDue` did. */
@@ -59,7 +61,7 @@ export interface DueReport {
   /** How many old ids and effects were deleted. */
   readonly deleted: number;
   /**
-   * When the next message or effect is due, in milliseconds. 0: the time ran out, or another process has some in hand. `undefined`:
+   * When the next message, tick or effect is due, in milliseconds. 0: the time ran out, or another process has some in hand. `undefined`:
    * nothing waits, except for a decision or the end of a pause.
    */
   readonly nextDueInMs: number | undefined;
@@ -73,7 +75,7 @@ const finalOutcomes = ["applied", "duplicate", "superseded", "conflict", "reject
 
 /** Handles the messages and sends the effects that are due, and cleans up. */
 export async function runDueWith(parts: DueParts, beforeCleanup: BeforeCleanup): Promise<DueReport> {
-  const { workers, relay, timeLimitMs, everyMs = 60_000 } = parts;
+  const { workers, relay, schedules, timeLimitMs, everyMs = 60_000 } = parts;
   const startedAt = performance.now();
   const call = new ScheduledCall({ timeLimitMs, everyMs, onServed: (store, log) => cleanup.add(store, log) });
   const cleanup: CallCleanup = new CallCleanup(call.messages.leftMs, beforeCleanup);
@@ -109,6 +111,28 @@ export async function runDueWith(parts: DueParts, beforeCleanup: BeforeCleanup):
     if (mayBeMore) call.messages.noteDue(0);
   }
 
+  let began: Promise<number> | undefined;
+  let tickInMs: number | undefined;
+
+  /** Stores the ticks that were due when the call began. Resolves with whether there were any. */
+  async function storeTicks(): Promise<boolean> {
+    const now = await (began ??= schedules!.declare());
+    const { routes, nextAt } = await schedules!.store(undefined, now);
+    tickInMs = nextAt === Infinity ? undefined : nextAt - now;
+    return routes.length > 0;
+  }
+
+  /** A schedule gets more ticks only when its stored ones are done, and those may be left from an earlier call. */
+  async function workWithTicks(): Promise<void> {
+    const hasStored = async (): Promise<boolean> => (await call.inTime(storeTicks()).catch(fail)) === true;
+    await hasStored();
+    for (;;) {
+      await workAll();
+      if (errors.length > 0 || call.messages.isUsedUp() || !(await hasStored())) return;
+    }
+  }
+
+  const workMessages = schedules === undefined ? workAll : workWithTicks;
   let due = { messages: true, effects: true };
   for (let round = 1; due.messages || due.effects; round++) {
     if (round > mostRounds || call.messages.leftMs === 0) {
@@ -117,7 +141,7 @@ export async function runDueWith(parts: DueParts, beforeCleanup: BeforeCleanup):
     }
     const before = { applied: outcomes.counts().applied, passedOn: call.attempts.sent + call.reports };
     if (due.effects) call.effects.forgetDue();
-    await Promise.all([due.messages && workAll(), due.effects && relay?.start({ call }).catch(fail)]);
+    await Promise.all([due.messages && workMessages(), due.effects && relay?.start({ call }).catch(fail)]);
     due = {
       messages: workers.length > 0 && call.attempts.sent + call.reports > before.passedOn,
       effects: relay !== undefined && outcomes.counts().applied > before.applied,
@@ -125,7 +149,8 @@ export async function runDueWith(parts: DueParts, beforeCleanup: BeforeCleanup):
   }
   await Promise.all([call.inTime(cleanup.finished()).catch(fail), call.alert()]);
   if (errors.length > 0) throw errors[0];
-  const times = [call.messages.dueInMs, call.effects.dueInMs].filter((ms) => ms !== undefined);
+  const tickDueInMs = tickInMs && Math.max(0, Math.ceil(tickInMs - (performance.now() - startedAt)));
+  const times = [call.messages.dueInMs, call.effects.dueInMs, tickDueInMs].filter((ms) => ms !== undefined);
   return {
     messages: outcomes.counts(),
     effects: { ...call.attempts },

@@ -1,6 +1,6 @@
 import { waitAfter } from "../../queue/wait-after.ts";
 import { putOffMessage, type PutOffAnswer } from "../../store/queue/put-off.ts";
-import { hasStandInKey } from "../../message/keyless.ts";
+import { hasStandInKey, hasTickKey } from "../../message/keyless.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Processed } from "../../message/outcome.ts";
@@ -25,8 +25,8 @@ export async function putOff(
   const { error, code, afterMs } = failure;
   const { pending } = item;
   const isWebhook = isStoredWebhook(item);
-  // A message without a key that asks for a delay may be waiting for a later one of its partition.
-  const givesWay = afterMs !== undefined && hasStandInKey(item.message);
+  // A message without a key that asks for a delay may be waiting for a later one of its partition. Ticks stay in order.
+  const givesWay = afterMs !== undefined && hasStandInKey(item.message) && !hasTickKey(item.message);
   const park =
     !givesWay && orderAfter(context.settings, item) === "park-key" && item.message.key !== undefined;
   const counts = failure.counts && pending?.run?.excuses("failure") !== true;

@@ -3,12 +3,14 @@ import type { InboxError } from "../../errors.ts";
 import { isStoreAway } from "../../store/outage.ts";
 import { dueSources } from "../../store/queue/due-sources.ts";
 import { lookAround } from "../../store/queue/look-around.ts";
+import type { ScheduleLook } from "../../store/schedules/schedule-look.ts";
 import { nextBeat } from "../../util/next-beat.ts";
 import { Wake } from "../../util/wake.ts";
 import { within } from "../../util/within.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Router } from "../routing/router.ts";
 import { looksBetween } from "./rereader.ts";
+import { serveTicks, type Ticker, type Ticking } from "./ticker.ts";
 
 /** A worker, as its consumer sees it. */
 export interface Watched {
@@ -28,6 +30,7 @@ export interface PollParts {
   readonly workers: ReadonlySet<Watched>;
   /** Reports to other processes which sources these workers take, if a report is due. */
   readonly report: () => Promise<void>;
+  readonly ticking: Ticking | undefined;
 }
 
 /** A message that another process has stored is found within half a second, also without a notification. */
@@ -42,6 +45,8 @@ export class ConsumerPoll {
   readonly #ended: Promise<void>;
   #rereadAt = -Infinity;
   #isStopped = false;
+  /** Set while ticks are being stored. */
+  #serving: Promise<void> | undefined;
 
   constructor(parts: PollParts) {
     this.#parts = parts;
@@ -57,7 +62,7 @@ export class ConsumerPoll {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#wake.wake();
-    await within(this.#ended, pollMs);
+    await within(Promise.all([this.#ended, this.#serving]), pollMs);
   }
 
   async #run(): Promise<void> {
@@ -85,14 +90,19 @@ export class ConsumerPoll {
     }
   }
 
-  /** Resolves with the milliseconds until a waiting message is due. */
+  /** Resolves with the milliseconds until a waiting message or a tick is due. */
   async #look(): Promise<number | undefined> {
-    const { context, workers, report } = this.#parts;
+    const { context, workers, report, ticking } = this.#parts;
     const { store, name, pause, settings } = context;
     const askedAt = performance.now();
-    const { dueInMs, hasUnread, ...pauses } = await lookAround(store, name.consumer);
-    pause.note(pauses, askedAt);
+    const ticker = ticking?.ticker;
+    const look = await lookAround(store, name.consumer, ticker?.lookValues());
+    const { dueInMs, hasUnread, tickInMs } = look;
+    pause.note(look, askedAt);
     if (this.#isStopped) return undefined;
+    // Not awaited, because a locked row or a slow key service must not hold up the other routes.
+    if (ticker !== undefined)
+      this.#serving ??= this.#serve(ticker, look).finally(() => (this.#serving = undefined));
     for (const worker of workers) void worker.context.breakers.memory.sync();
     if (hasUnread && askedAt - this.#rereadAt >= looksBetween * settings.limits.lookEveryMs) {
       this.#rereadAt = askedAt;
@@ -100,7 +110,21 @@ export class ConsumerPoll {
     }
     if (dueInMs === 0) for (const worker of await this.#withWork()) worker.wake();
     await report();
-    return dueInMs;
+    return tickInMs === undefined ? dueInMs : Math.min(dueInMs || Infinity, tickInMs);
+  }
+
+  /** Stores the ticks that are due, and wakes their workers. After a failure, the next look finds the same ticks. */
+  async #serve(ticker: Ticker, look: ScheduleLook): Promise<void> {
+    const { context, workers } = this.#parts;
+    const workerOf = (route: string): Watched | undefined =>
+      workers.values().find((one) => one.context.settings.route.name === route && !one.router.isRun);
+    try {
+      const served = await serveTicks(ticker, look, (route) => workerOf(route)?.context.pause.isOn === false);
+      for (const route of served) workerOf(route)?.wake();
+    } catch (error) {
+      if (this.#isStopped || isStoreAway(error)) return;
+      context.settings.log.failed("ticks", "Could not store the ticks of a schedule", error, "error");
+    }
   }
 
   /** If no route has a message, a parked key may have to be cleared away, which any worker can do. */

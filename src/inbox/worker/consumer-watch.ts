@@ -7,11 +7,14 @@ import type { LaneContext } from "../lane-context.ts";
 import { healthNote } from "../report/health.ts";
 import { RouteReport } from "../routing/route-report.ts";
 import { ConsumerPoll, type Watched } from "./consumer-poll.ts";
+import type { Ticking } from "./ticker.ts";
 
 export interface WatchOptions {
   readonly leaseMs: number;
   /** Whether it looks for waiting messages. Otherwise its worker does. */
   readonly polls: boolean;
+  /** Set if its poll also serves the schedules. */
+  readonly ticking?: Ticking | undefined;
 }
 
 type OnHint = (schema: string) => void;
@@ -25,6 +28,7 @@ export class ConsumerWatch {
   readonly report: RouteReport;
   readonly polls: boolean;
   readonly #context: LaneContext;
+  readonly #ticking: Ticking | undefined;
   readonly #workers = new Set<Watched>();
   readonly #listeners = new Set<OnHint>();
   #hints: Hints | undefined;
@@ -32,7 +36,7 @@ export class ConsumerWatch {
   #started: Promise<void> | undefined;
   #stopped: Promise<void> | undefined;
 
-  constructor(context: LaneContext, { leaseMs, polls }: WatchOptions) {
+  constructor(context: LaneContext, { leaseMs, polls, ticking }: WatchOptions) {
     this.#context = context;
     this.polls = polls;
     this.guard = new CrashGuard({
@@ -44,6 +48,10 @@ export class ConsumerWatch {
       onError: (error) => this.#onError(error),
     });
     this.report = new RouteReport(context, this.guard.workerId, () => this.taker);
+    this.#ticking = ticking;
+    if (ticking === undefined) return;
+    ticking.workerId = this.guard.workerId;
+    ticking.lookSoon = () => this.#poll?.soon();
   }
 
   /** The sources that its workers take together. */
@@ -99,7 +107,13 @@ export class ConsumerWatch {
       throw error;
     }
     const report = (): Promise<void> => this.report.update();
-    if (this.polls) this.#poll = new ConsumerPoll({ context: this.#context, workers: this.#workers, report });
+    if (this.polls)
+      this.#poll = new ConsumerPoll({
+        context: this.#context,
+        workers: this.#workers,
+        report,
+        ticking: this.#ticking,
+      });
   }
 
   async #stop(): Promise<void> {

@@ -29,6 +29,7 @@ import { Rereader } from "./rereader.ts";
 import { createSourceAcceptor, type SourceAcceptor } from "./accept.ts";
 import { createStash } from "./stash.ts";
 import type { LanePlan } from "./take-batch.ts";
+import { tickingOf } from "./ticker.ts";
 import { isOfSource, isPaused, waitOutPause, type PauseParts } from "./wait-out-pause.ts";
 import type { Wakers } from "./wakers.ts";
 import { workLane } from "../path/lane.ts";
@@ -182,7 +183,8 @@ export function createWorker({
   let stopListening: (() => void) | undefined;
   let forget: () => void = ignore;
   let retired: InboxError | undefined;
-  const makeWatch = (polls: boolean): ConsumerWatch => new ConsumerWatch(context, { leaseMs, polls });
+  const makeWatch = (polls: boolean): ConsumerWatch =>
+    new ConsumerWatch(context, { leaseMs, polls, ticking: polls ? tickingOf(share) : undefined });
   // A scheduled call may be frozen with workers that have not ended, so its workers do not share a watch.
   const watch =
     host?.watch ?? (call === undefined ? share("watch", () => makeWatch(true)) : makeWatch(false));

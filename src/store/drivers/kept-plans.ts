@@ -18,6 +18,7 @@ export const smallTables: readonly string[] = [
   "retention_guard",
   "route",
   "route_identity",
+  "schedule",
   "schema_pattern",
   "slot",
   "source",

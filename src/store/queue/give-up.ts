@@ -1,10 +1,12 @@
 import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
 import type { FingerprintMode } from "../../message/fingerprint.ts";
 import { givenUpMark } from "../../message/error-place.ts";
+import { hasTickKey } from "../../message/keyless.ts";
 import { errorLimit } from "../safe-text.ts";
 import { amendDecisionIn } from "../quarantine/decision.ts";
 import { quarantining } from "../quarantine/quarantine-message.ts";
 import { hasFailed, waitingColumns, type WaitingRow } from "./list-waiting.ts";
+import { lookAgain } from "./parked.ts";
 
 /** By primary keys. */
 const failedSql = `
@@ -79,12 +81,14 @@ export async function giveUpOn(store: StoreCore, request: GiveUp): Promise<GiveU
     // A 429 or a timeout does not count towards the limit, but the handler has run.
     attempts: row.attempts + row.deferrals,
     pending: { position, payloadBytes: row.payloadBytes },
-    blocking: row.holdsKey,
+    blocking: row.holdsKey && !hasTickKey(row),
   });
   return transaction<GiveUpAnswer>(store, async (tx) => {
     const isLeased = await onlyValue<boolean | undefined>(tx.rows(lockSlotSql, [row.consumer, row.slot]));
     if ((await tx.rows(lockSql, [position, row.failedAt, isLeased === true])).length === 0) return "running";
     if ((await quarantine(tx)) !== "stored") return "changed";
+    // The later ticks would otherwise wait until the time of its next attempt.
+    if (hasTickKey(row)) void lookAgain(tx, [position]);
     void amendDecisionIn(tx, decision, { quarantined: quarantined + 1 });
     return "quarantined";
   });

@@ -1,9 +1,10 @@
 import { queryOften, type StoreCore } from "../connection.ts";
+import { scheduleLookSql, type ScheduleLook } from "../schedules/schedule-look.ts";
 import { backlogSql, type Backlog } from "./backlog.ts";
 import { pauseColumns, pauseValues, type Pauses } from "./pauses.ts";
 
 /** All that an idle consumer must notice. */
-export interface Look extends Pick<Backlog, "dueInMs">, Pauses {
+export interface Look extends Pick<Backlog, "dueInMs">, Pauses, ScheduleLook {
   /** Whether someone has retried a delivery that could not be read. */
   readonly hasUnread: boolean;
 }
@@ -23,6 +24,16 @@ select b."dueInMs", ${pauseColumns},
                 where q.queue = $1::text and q.status = 'open' and q.reread_by is not null) as "hasUnread"
   from (${backlogSql("(select $1::text as name, $1::text as queue, 0 as low, 63 as high) q", notInHand)}) b`;
 
-/** Finds out with one statement whether a consumer has anything to do. */
-export const lookAround = async (store: StoreCore, consumer: string): Promise<Look> =>
-  (await queryOften<Look>(store, lookSql, pauseValues({ consumer, routes: store.routes })))[0]!;
+const lookWithSchedulesSql = `select l.*, t.* from (${lookSql}) l, (${scheduleLookSql}) t`;
+
+/** Finds out with one statement whether a consumer has anything to do. `schedules`: its `scheduleLookValues`, if it has any. */
+export async function lookAround(
+  store: StoreCore,
+  consumer: string,
+  schedules?: readonly unknown[],
+): Promise<Look> {
+  const values = [...pauseValues({ consumer, routes: store.routes }), ...(schedules ?? [])];
+  return (
+    await queryOften<Look>(store, schedules === undefined ? lookSql : lookWithSchedulesSql, values)
+  )[0]!;
+}

@@ -15,7 +15,7 @@ export interface Versions {
 }
 
 /** Those of this release. `npm run schema` raises the second. */
-export const thisVersion: Versions = { version, schemaVersion: 90 };
+export const thisVersion: Versions = { version, schemaVersion: 91 };
 
 /**
  * Throws unless this release can work with the schema: `schema-missing`, `schema-outdated` if it must be migrated, and

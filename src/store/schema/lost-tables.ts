@@ -33,6 +33,7 @@ export const tablesByVersion = (): Readonly<Record<number, readonly string[]>> =
   75: ["route_identity"],
   82: ["result_route"],
   90: ["timer"],
+  91: ["schedule"],
 });
 
 /** Returns the tables of a schema at this version. */

@@ -459,6 +459,31 @@ create table inbox.route_identity (
   constraint route_identity_pkey primary key (consumer, name)
 );
 
+-- One row for each route with a schedule. The transaction that stores ticks in waiting also moves next_at past them, so a tick is
+-- stored once, whatever happens to its id.
+create table inbox.schedule (
+  -- The first names of the consumer, without a version, and of the route. They outlast a rename.
+  consumer     text collate "C" not null,
+  name         text collate "C" not null,
+  -- What a process has last declared: the name of the route, and its option.
+  route        text collate "C" not null,
+  cron         text collate "C" not null,
+  time_zone    text collate "C" not null,
+  missed       text collate "C" not null,
+  -- That process, as in worker. While it runs, only a process that starts replaces its declaration. Null: a call of runDue.
+  worker_id    uuid,
+  -- As in waiting: the consumer that has stored the last tick.
+  queue        text collate "C" not null,
+  -- The time of the last tick that was stored. Null: there has been none.
+  last_at      timestamptz,
+  -- The time of the first tick that is not stored. Null: the schedule was ended, and a new declaration begins with its next tick.
+  next_at      timestamptz,
+  -- Set while earlier expressions still owe ticks. As JSON: each expression with its first and last tick, and then the current one.
+  periods      text collate "C",
+  -- The last date that has got its tick from an expression with one time of day. Another such expression gives it no second tick.
+  served_date  text collate "C",
+  constraint schedule_pkey primary key (consumer, name)
+) with (fillfactor = 50);
 -- What processes have learned from failures of a handler or a destination, for the next process. Only a failure creates a row.
 -- Deleting a row loses no message and no effect.
 create table inbox.breaker (

@@ -8,6 +8,7 @@ import { replayedHistoryOperations } from "./replayed-history-operations.ts";
 import { resendOperations } from "./resend-operations.ts";
 import { resultOperations } from "./result-operations.ts";
 import { routeOperations } from "./route-operations.ts";
+import { scheduleOperations } from "./schedule-operations.ts";
 import { timerOperations } from "./timer-operations.ts";
 import { topUpOperations } from "./top-up-operations.ts";
 
@@ -25,5 +26,6 @@ export const operations: Operations = {
   ...rekeyOperations,
   ...resendOperations,
   ...resultOperations,
+  ...scheduleOperations,
   ...topUpOperations,
 };

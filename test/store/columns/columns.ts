@@ -131,6 +131,7 @@ export const ownText: Readonly<Record<string, string>> = {
   route: "consumer source",
   route_identity: "consumer name identity former",
   route_tally: "consumer source outcome",
+  schedule: "consumer name route cron time_zone missed queue periods served_date",
   schema_pattern: "consumer pattern",
   slot: "queue wanted_for",
   source: "consumer source history copy_name route",
