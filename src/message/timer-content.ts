@@ -1,6 +1,7 @@
 // Nobody can tell whether a value is personal data. But no erasure removes ids, so a timer that only repeats them reveals nothing more.
 import { ignore, unlessThrown } from "../errors.ts";
 import { literalPattern, textSearch } from "./text-search.ts";
+import { traceHeaders } from "./trace-headers.ts";
 import { decodeUtf8 } from "./utf8.ts";
 
 /** What a waiting timer holds. */
@@ -21,8 +22,10 @@ export interface Sought {
   readonly key?: string | undefined;
 }
 
-/** These describe the request, and never a person. */
-const technicalHeaders: ReadonlySet<string> = new Set(["content-type", "traceparent", "tracestate"]);
+/** Whether a header describes the request, and never a person. A trace's baggage can hold anything. */
+const isTechnical = (name: string): boolean =>
+  name === "content-type" ||
+  (!/baggage|uberctx/i.test(name) && traceHeaders.some((names) => names.test(name)));
 
 const fieldName = /^[a-z_$][a-z_$-]*\d?$/i;
 
@@ -42,7 +45,7 @@ export function mayOutlast({ text, key }: Sought): (timer: TimerContent) => bool
     const isId = (value: string): boolean => value === "" || ids.some((one) => isPartOf(one, value));
     return (
       isId(own) &&
-      Object.entries(headers).every(([name, value]) => technicalHeaders.has(name) || isId(value)) &&
+      Object.entries(headers).every(([name, value]) => isTechnical(name) || isId(value)) &&
       (payload === null || hasOnly(isId, decodeUtf8(payload)))
     );
   };

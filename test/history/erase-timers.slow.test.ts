@@ -71,6 +71,7 @@ for (const [what, timer] of [
   ["the address in a header", { headers: { "reply-to": email } }],
   ["the address in Base64", { json: { to: btoa(email) } }],
   ["a name in a header", { headers: { buyer: "Jane Doe" } }],
+  ["a name in a trace's baggage", { headers: { baggage: "user=Jane" } }],
   ["a name as a field", { json: { "Jane Doe": null } }],
   ["a phone number", { json: { phone: 5550100 } }],
 ] as const)
@@ -88,7 +89,11 @@ test("a timer's key holds up an erasure by that key, by id and by tenant, but no
 });
 
 test("an erasure by key goes past a timer with another key", async (t) => {
-  const { erase, left, run } = await payment(t, { key: "pi_1" }, { key: "cus_7" });
+  const { erase, left, run } = await payment(
+    t,
+    { key: "pi_1", headers: { "x-b3-spanid": "a2fb" } },
+    { key: "cus_7" },
+  );
   assert.equal((await erase("--key cus_7 --at-most 1")).code, 0);
   assert.deepEqual([await left(), await run()], [[], [hold.json]]);
 });
