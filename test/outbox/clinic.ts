@@ -46,7 +46,7 @@ export async function clinic(t: TestContext, more: Partial<ConsumerDefinition> =
           },
           ...more.routes,
         },
-      } as ConsumerDefinition),
+      }),
     );
   const consumer = await use();
   const deliver = (to: Consumer, id: string, fields: { key?: string | undefined; tenant?: string } = {}) =>
@@ -79,7 +79,7 @@ export async function clinic(t: TestContext, more: Partial<ConsumerDefinition> =
       await kit.advance(span, { relay: consumer });
       return ran.slice(before).map((message) => message.json());
     },
-    commit: <T>(work: (tx: pg.PoolClient) => Promise<T>) => inTransaction(kit.pool as pg.Pool, work),
+    commit: <T>(work: (tx: pg.PoolClient) => Promise<T>) => inTransaction(kit.pool, work),
     count: async (from: string) => (await kit.pool.query(`select from inbox.${from}`)).rowCount,
     keys: async () => (await kit.effects()).map(({ key }) => key),
   };
