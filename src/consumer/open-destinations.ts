@@ -5,6 +5,7 @@ import { injectionOf, needsProvider } from "../inbox/handlers/injection.ts";
 import type { Query } from "../message/query.ts";
 import { describeIssues } from "../message/schema.ts";
 import { clockOf } from "../outbox/clock.ts";
+import { withTraceMark } from "../outbox/own-trace.ts";
 import { refuseNearNames } from "../util/options/unknown-names.ts";
 import { destinationRules } from "../relay/destination-rules.ts";
 import { showValue } from "../util/show-value.ts";
@@ -69,13 +70,14 @@ export function effectCheck(definition: ConsumerDefinition): EffectCheck {
     clock: clockOf(definition),
     destination,
     isRoute: (name) => isRouteDestination(destinations[name]),
-    body(effect, json) {
+    body(effect, call) {
+      const { json } = call;
       const name = effect.destination;
       destination(name);
       const declared = destinations[name];
       if (isRouteDestination(declared)) {
         checkForRoute(definition, declared.route, effect);
-        return { ...effect, mayBePassed: true };
+        return { ...effect, headers: withTraceMark(effect.headers, call), mayBePassed: true };
       }
       const schema = (declared as { readonly validate?: StandardSchemaV1 }).validate;
       if (!schema) return effect;

@@ -10,6 +10,13 @@ type Keyed = Pick<Message, "tenant" | "key">;
 /** The message whose handler requests an effect, with its stored key, or the messages of a batch. */
 export type KeySource = Keyed | readonly Keyed[];
 
+/** What the checks of an effect need to know about the call that requests it. */
+export type EffectCall = Pick<EffectInput, "json" | "key" | "delayMs" | "notBefore">;
+
+/** Whether a call names a time. The effect cannot tell, because a time that has passed leaves it without a delay. */
+export const isDelayed = (call: EffectCall): boolean =>
+  call.delayMs !== undefined || call.notBefore !== undefined;
+
 /**
  * Returns the key that an effect gets from its message. Only a delayed effect for a route gets one, and only if its call has no `key`.
  * Throws `invalid-effect` in a batch.
@@ -17,11 +24,10 @@ export type KeySource = Keyed | readonly Keyed[];
 export function inheritedKey(
   source: KeySource | undefined,
   effect: AskedEffect,
-  call: Pick<EffectInput, "key" | "delayMs" | "notBefore">,
+  call: EffectCall,
 ): string | undefined {
   if (source === undefined || effect.mayBePassed !== true || call.key !== undefined) return undefined;
-  // By the call, because a time that has passed leaves the effect without a delay.
-  if (call.delayMs === undefined && call.notBefore === undefined) return undefined;
+  if (!isDelayed(call)) return undefined;
   const keyOf = (message: Keyed): string | undefined =>
     message.tenant === effect.tenant && !hasStandInKey(message) ? message.key : undefined;
   if ("tenant" in source) return keyOf(source);

@@ -1,14 +1,6 @@
 import assert from "node:assert/strict";
-import { test, type TestContext } from "node:test";
-import { context, propagation, SpanStatusCode, trace } from "@opentelemetry/api";
-import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
-import { W3CTraceContextPropagator } from "@opentelemetry/core";
-import {
-  InMemorySpanExporter,
-  SimpleSpanProcessor,
-  TracerProvider,
-  type ReadableSpan,
-} from "@opentelemetry/sdk-trace";
+import { test } from "node:test";
+import { SpanStatusCode, trace } from "@opentelemetry/api";
 import { sqsLambda } from "../../src/sqs.ts";
 import { createMessage, defineConsumer, formats, PermanentError, type Message } from "../../src/index.ts";
 import { testOutbox } from "../support/outbox.ts";
@@ -19,19 +11,7 @@ import { traced, tracedDestination, traceHeaders } from "../../src/opentelemetry
 import { message, testInbox } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
-
-function tracing(t: TestContext): () => readonly ReadableSpan[] {
-  const exporter = new InMemorySpanExporter();
-  const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
-  trace.setGlobalTracerProvider(provider);
-  context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
-  propagation.setGlobalPropagator(new W3CTraceContextPropagator());
-  onTestEnd(t, async () => {
-    await provider.shutdown();
-    for (const api of [trace, context, propagation]) api.disable();
-  });
-  return () => exporter.getFinishedSpans();
-}
+import { tracing } from "./tracing.ts";
 
 test("one trace leads from the producer through its outbox, the relay and the handler to the effect", async (t) => {
   const spans = tracing(t);

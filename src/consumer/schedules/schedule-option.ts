@@ -4,6 +4,7 @@ import { invalidOption } from "../../errors.ts";
 import { ignoresType } from "../../inbox/handlers/ignoring.ts";
 import { ids } from "../../inbox/protection.ts";
 import { property } from "../../message/property.ts";
+import { tickType } from "../../message/tick.ts";
 import { anObjectWith, anyOf, aText, mustBe, required } from "../../util/options/option-rules.ts";
 
 /** When a route gets its ticks. */
@@ -27,9 +28,6 @@ export interface Tick {
   /** The date of the scheduled time in the schedule's time zone, such as `2030-01-31`. */
   readonly date: string;
 }
-
-/** The `type` of each tick. */
-export const tickType = "tick";
 
 const anExpression = mustBe('a cron expression, such as "0 2 * * *"', (cron) => typeof cron === "string");
 

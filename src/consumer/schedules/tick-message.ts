@@ -1,9 +1,10 @@
 import { computeFingerprint } from "../../message/fingerprint.ts";
 import { identityDigest } from "../../message/identity.ts";
 import { keyOfTicks } from "../../message/keyless.ts";
+import { tickProducer, tickType } from "../../message/tick.ts";
 import type { StoredMessage } from "../../store/queue/stored-message.ts";
 import type { DueTick } from "./marks.ts";
-import { tickType, type Tick } from "./schedule-option.ts";
+import type { Tick } from "./schedule-option.ts";
 
 /** Where the ticks of a schedule go. */
 export interface TickTarget {
@@ -16,7 +17,7 @@ export interface TickTarget {
 
 /** Returns the message of a tick. Its id is such as `nightly/2030-01-31T02:00:00+01:00`. */
 export function tickMessage(consumer: string, target: TickTarget, tick: DueTick): StoredMessage {
-  const identity = { tenant: target.tenant, producer: "schedule", id: `${target.route}/${tick.written}` };
+  const identity = { tenant: target.tenant, producer: tickProducer, id: `${target.route}/${tick.written}` };
   const payload = Buffer.from(JSON.stringify({ date: tick.date } satisfies Tick));
   return {
     ...identity,

@@ -6,12 +6,15 @@ import {
   SpanStatusCode,
   trace,
   type Context,
+  type Link,
   type SpanOptions,
 } from "@opentelemetry/api";
 import type { BatchHandler, Handler, HandlerContext, MessageHandler } from "../../inbox/handler.ts";
 import type { Message } from "../../message/message.ts";
+import { scheduleOf } from "../../message/tick.ts";
 import { systemOf } from "../../observe/messaging-system.ts";
 import { reasonOf } from "../../observe/reason.ts";
+import { beginsOwnTrace } from "../../outbox/own-trace.ts";
 import type { PlainOption } from "../../relay/cloud-event.ts";
 import type { Destination } from "../../relay/destination.ts";
 
@@ -30,7 +33,8 @@ interface Traceable {
 
 /**
  * Runs a handler in a span that continues the trace of its message. The effects that it asks for continue it too. A span of many
- * messages has links to their traces instead.
+ * messages has links to their traces instead. A timer begins its own trace, with a link to the span that has set it. So does a tick,
+ * whose span names its schedule in the attribute `inbox.schedule.name`.
  *
  * @remarks
  * It finds the trace in the header `traceparent`, in upper or lower case, in a CloudEvent's attribute `traceparent`, or in Pub/Sub's
@@ -56,13 +60,21 @@ const tracedOne =
   (handler: MessageHandler): MessageHandler =>
   (message, given) => {
     const { id, headers, origin } = message;
-    const name = origin === undefined ? "process" : `process ${origin.source}`;
+    const schedule = scheduleOf(message);
+    const source = origin?.source ?? schedule;
+    const name = source === undefined ? "process" : `process ${source}`;
     const attributes = {
       ...operation("process", systemOf(origin)),
       "messaging.message.id": id,
       ...(origin && { "messaging.destination.name": origin.source }),
+      ...(schedule !== undefined && {
+        "inbox.schedule.name": schedule,
+        "inbox.tick.time": message.time?.toISOString(),
+      }),
     };
-    return inSpan(name, { kind: SpanKind.CONSUMER, attributes }, traceOf(headers), () =>
+    // With `root`, the baggage of the cause still reaches the handler.
+    const start = beginsOwnTrace(message) && { root: true, links: linksOf(message) };
+    return inSpan(name, { kind: SpanKind.CONSUMER, attributes, ...start }, traceOf(headers), () =>
       handler(message, withTrace(given)),
     );
   };
@@ -124,16 +136,19 @@ function traceOf(headers: Headers): Context {
   });
 }
 
+function linksOf({ headers }: Message): Link[] {
+  const linked = trace.getSpanContext(traceOf(headers));
+  return linked === undefined ? [] : [{ context: linked }];
+}
+
 function batchSpan(messages: readonly Message[]): SpanOptions {
-  const links = messages.flatMap(({ headers }) => {
-    const linked = trace.getSpanContext(traceOf(headers));
-    return linked === undefined ? [] : [{ context: linked }];
-  });
+  const schedule = messages[0] && scheduleOf(messages[0]);
   const attributes = {
     ...operation("process", systemOf(messages[0]?.origin)),
     "messaging.batch.message_count": messages.length,
+    ...(schedule !== undefined && { "inbox.schedule.name": schedule }),
   };
-  return { kind: SpanKind.CONSUMER, attributes, links };
+  return { kind: SpanKind.CONSUMER, attributes, links: messages.flatMap(linksOf) };
 }
 
 const withTrace = (given: HandlerContext): HandlerContext => ({
