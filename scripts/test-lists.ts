@@ -32,6 +32,8 @@ export const eachPush: Readonly<Record<"guards" | "wider", readonly string[]>> =
     "webhooks/copies.",
     "history/keys.",
     "relay/marks.",
+    // Each tick of a schedule commits once.
+    "consumer/schedules/ticks.",
     // Each client commits a message whole or not at all.
     "orm/programs/generated.",
     "orm/joined/prisma-rollbacks.",

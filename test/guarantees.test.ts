@@ -27,7 +27,7 @@ test("every test that test/guarantees.md names exists in the file it names", () 
 
 test("each push runs a named test of each guarantee, of failover, of PgBouncer and of the cleanup", () => {
   const numbers = [...read("docs/guarantees.md").matchAll(/^(\d+)\. /gm)].map(([, number]) => number);
-  assert.equal(numbers.length, 16);
+  assert.equal(numbers.length, 18);
   const files = filesOfEachPush();
   const run = rows.filter(({ path, names }) => names.length > 0 && files.has(path));
   assert.ok(run.length < rows.length, "it tells the tests of each push from the others");

@@ -14,13 +14,6 @@ const Paid = z.object({ data: z.object({ object: Invoice.omit({ customer_email: 
 /** The waits between attempts grow to six hours, so the attempts last longer than an email's lifetime. */
 export const mailRetry = { delayMs: 600_000, maxDelayMs: 6 * 3_600_000 };
 
-/** The nightly job of one day, at 02:00 UTC. The id has the date, because a repeated id would do nothing and end the chain. */
-export function nightOf(time: Date) {
-  const day = time.toISOString().slice(0, 10);
-  const notBefore = new Date(`${day}T02:00Z`);
-  return { destination: "nightly", id: `nightly/${day}`, json: { day }, notBefore } as const;
-}
-
 export default defineConsumer({
   name: "dunning",
   pool: (url) => new pg.Pool({ connectionString: url }),
@@ -33,23 +26,21 @@ export default defineConsumer({
           "invoice.payment_failed": {
             validate: Failed,
             async handler({ data: event }, { tx, outbox }) {
-              const { id, customer_email: to, amount_due: cents } = event.data.object;
+              const { id, customer_email: email, amount_due: cents } = event.data.object;
               // Events arrive in any order, so the table keeps the time of the latest failure.
               const { rows } = await tx.query<{ failed_at: Date }>(
-                `insert into invoice as i (id, cents, failed_at) values ($1, $2, to_timestamp($3))
-                 on conflict (id) do update set failed_at = greatest(i.failed_at, excluded.failed_at)
+                `insert into invoice as i (id, cents, email, failed_at) values ($1, $2, $3, to_timestamp($4))
+                 on conflict (id) do update set email = excluded.email, failed_at = greatest(i.failed_at, excluded.failed_at)
                  returning failed_at`,
-                [id, cents, event.created],
+                [id, cents, email, event.created],
               );
-              const reminder = {
+              // A second failure moves the reminder, or sets it again if it has run. The timer gets the key of this event.
+              outbox.setTimer({
                 destination: "remind",
                 id: `reminder/${id}`,
-                key: id,
-                json: { invoice: id, to },
+                json: { invoice: id },
                 notBefore: new Date(rows[0]!.failed_at.getTime() + 3 * dayMs),
-              } as const;
-              // A second failure moves the reminder. After the reminder is due, `replace` changes nothing.
-              if ((await outbox.replace(reminder)) === "unknown") outbox.send(reminder);
+              });
             },
           },
           "invoice.paid": {
@@ -72,13 +63,18 @@ export default defineConsumer({
 
     // Runs after every earlier event of the invoice, also if that event is failing or in quarantine.
     remind: {
-      validate: z.object({ invoice: z.string(), to: z.email() }),
-      async handler({ data: { invoice, to } }, { tx, outbox }) {
-        const { rowCount } = await tx.query("update invoice set fee_cents = 500 where id = $1 and not paid", [
-          invoice,
-        ]);
-        if (rowCount === 0) return;
-        const json = { to, subject: `Invoice ${invoice} is overdue, and has a late fee of $5` };
+      validate: z.object({ invoice: z.string() }),
+      async handler({ data: { invoice } }, { tx, outbox }) {
+        // The timer can run again after a later failure, but an invoice gets only one reminder.
+        const { rows } = await tx.query<{ email: string }>(
+          "update invoice set fee_cents = 500, reminded = true where id = $1 and not paid and not reminded returning email",
+          [invoice],
+        );
+        if (rows[0] === undefined) return;
+        const json = {
+          to: rows[0].email,
+          subject: `Invoice ${invoice} is overdue, and has a late fee of $5`,
+        };
         outbox.send({
           destination: "email",
           id: `reminder/${invoice}`,
@@ -100,21 +96,15 @@ export default defineConsumer({
       },
     },
 
+    // The date comes from the tick, and not from the clock, so each night gets its row after an outage too.
     nightly: {
-      validate: z.object({ day: z.iso.date() }),
-      async handler({ data: { day } }, { tx, outbox }) {
-        await tx.query(
-          `insert into unpaid_total select $1, coalesce(sum(cents + fee_cents), 0) from invoice where not paid`,
-          [day],
-        );
-        // The next day follows from the message, and not from the clock, so an outage skips no day.
-        outbox.send(nightOf(new Date(Date.parse(day) + dayMs)));
-      },
+      schedule: "0 2 * * *",
+      handler: ({ data: { date } }) =>
+        sql`insert into unpaid_total select ${date}, coalesce(sum(cents + fee_cents), 0) from invoice where not paid`,
     },
   },
   destinations: {
     remind: { route: "remind" },
-    nightly: { route: "nightly" },
     email: {
       validate: z.object({ to: z.email(), subject: z.string() }),
       failureRoute: "unsent",

@@ -30,9 +30,9 @@ export const homeFront = {
       link: "/quarantine",
     },
     {
-      title: "An outbox for emails and API calls",
+      title: "An outbox, timers and schedules",
       details:
-        "Request them in your transaction. They are sent after the commit, at least once and with a stable id.",
+        "Emails and API calls are sent after the commit, with a stable id. Reminders and nightly jobs commit once with their work.",
       link: "/outbox",
     },
   ],

@@ -102,7 +102,7 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
   readonly webhook?: Webhook | undefined;
   /**
    * Gives the route a message, called a tick, at each time of a cron expression: `"0 2 * * *"` in UTC, or `{ cron, timeZone, missed }`.
-   * Each tick commits once, and ticks run one at a time, in order. See docs/advanced/later.md. Default: none.
+   * Each tick commits once, and ticks run one at a time, in order. See docs/advanced/schedules.md. Default: none.
    *
    * @remarks
    * `start` and `runDue` store the ticks, by PostgreSQL's clock. A new schedule begins with its next tick. A tick that fails holds up the

@@ -27,7 +27,7 @@ test("the tests of examples/dunning pass", async () => {
   assert.match(stdout, /pass 10\b/);
 });
 
-test("examples/dunning mails a reminder that is due, begins its nightly job, and ends on SIGTERM", async (t) => {
+test("examples/dunning mails a reminder that is due, declares its schedule, and ends on SIGTERM", async (t) => {
   const { port = 0, mailPort = 0 } = await freePorts(["port", "mailPort"]);
   const mails: unknown[] = [];
   const server = createServer((request, response) => {
@@ -53,7 +53,7 @@ test("examples/dunning mails a reminder that is due, begins its nightly job, and
   const request = signedRequests({ url: `${url}/webhooks/stripe`, scheme: "stripe", secret, json });
   for (let copy = 0; copy < 2; copy++) assert.equal((await fetch(request())).status, 204);
   await until(() => mails.length > 0);
-  const nextNight = "select from inbox.waiting where message_id like 'nightly/%' and due_at > now()";
+  const nextNight = "select from inbox.schedule where route = 'nightly' and next_at > now()";
   await until(async () => (await pool.query(nextNight)).rowCount === 1);
   await stop();
 
@@ -61,8 +61,11 @@ test("examples/dunning mails a reminder that is due, begins its nightly job, and
   assert.deepEqual(mails, [{ to: "ann@example.com", subject }]);
 });
 
-const page = "docs/advanced/later.md";
-const [reminding, compensating, nightly] = guidePrograms(root).filter(({ place }) => place.startsWith(page));
+const programs = guidePrograms(root);
+const programsOf = (page: string) =>
+  programs.filter(({ place }) => place.startsWith(`docs/advanced/${page}`));
+const [reminding, compensating] = programsOf("later.md");
+const [nightly] = programsOf("schedules.md");
 
 /** Runs a program of the guide, and then `steps` with a kit. Returns what the statement `result` finds, as JSON. */
 async function runGuide(t: TestContext, program: string, steps: string, result: string): Promise<string> {
@@ -108,11 +111,9 @@ test("the failure route of docs/advanced/later.md takes the fee back when the em
   assert.equal(await runGuide(t, compensating!.code, steps, "select fee from invoice"), '[{"fee":0}]');
 });
 
-test("the nightly job of docs/advanced/later.md runs once for each day", async (t) => {
+test("the nightly job of docs/advanced/schedules.md runs once for each date", async (t) => {
   const steps = `
-    const relay = await kit.use(billing.with({ destinations: { email: () => sent() } }));
-    const date = kit.now().toISOString().slice(0, 10);
-    await relay.route("nightly").process({ producer: "test", id: "1", json: { date } });
-    await kit.advance(Date.parse(date) + 3.5 * day - kit.now().getTime(), { relay });`;
+    await kit.use(reports);
+    await kit.advance("4d");`;
   assert.equal(await runGuide(t, nightly!.code, steps, "select count(*)::int from unpaid"), '[{"count":4}]');
 });
