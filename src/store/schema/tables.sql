@@ -482,6 +482,8 @@ create table inbox.schedule (
   periods      text collate "C",
   -- The last date that has got its tick from an expression with one time of day. Another such expression gives it no second tick.
   served_date  text collate "C",
+  -- The last tick that was stored, as in message.
+  last_digest  uuid,
   constraint schedule_pkey primary key (consumer, name)
 ) with (fillfactor = 50);
 -- What processes have learned from failures of a handler or a destination, for the next process. Only a failure creates a row.
@@ -721,7 +723,7 @@ create table inbox.decision (
   constraint decision_pkey primary key (id),
   constraint decision_kind
     check (kind in ('retry', 'apply', 'repair', 'discard', 'purge', 'window', 'erase', 'retire', 'retire-source', 'pause', 'resume', 'cancel',
-    'pause-route', 'resume-route', 'pause-destination', 'resume-destination', 'resend', 'give-up', 'settle'))
+    'pause-route', 'resume-route', 'pause-destination', 'resume-destination', 'resend', 'give-up', 'settle', 'end-schedule'))
 );
 create index decision_unfinished on inbox.decision (id) where finished_at is null;
 create unique index decision_retired on inbox.decision (queue) where kind = 'retire';
