@@ -1,6 +1,7 @@
 import { again, defineConsumer, effectResult, refused, sent } from "../../../src/index.ts";
 import { transaction, undone } from "../../../src/store/connection.ts";
 import { reportArrived } from "../../../src/store/effects/result-messages.ts";
+import { fateOf } from "../../../src/store/quarantine/fate.ts";
 import { unansweredIds } from "../../../src/store/quarantine/unanswered.ts";
 import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
@@ -52,12 +53,18 @@ export const resultOperations: Operations = {
     );
     await transaction(store, async (tx) => undone(await reportArrived(tx, String(position), "{}")));
     await unansweredIds(store, payouts, { kind: "discard" });
+    // An effect that has certainly not arrived needs no answer, so its fate asks for the result route.
+    await pool.query(
+      "update waiting set expires_at = now() where queue = '>payouts' and message_id = 'refused'",
+    );
+    const [entry] = await admin.listQuarantine({ ...payouts, messageId: "refused" });
+    const fate = await fateOf(store, entry!.id);
     // The SQL function has the last word, as it has for a command of the previous release.
     await column(
       `select decide(0, 'discard', '{${(await admin.listQuarantine(payouts)).map(({ id }) => id).join()}}')::text`,
     );
     await until(async () => fates.length === 2 && (await count("waiting where queue = 'payer'")) === 0);
     await consumer.close();
-    return [fates.sort(), await admin.countQuarantine(payouts)];
+    return [fates.sort(), fate?.hasResultRoute, await admin.countQuarantine(payouts)];
   },
 };
