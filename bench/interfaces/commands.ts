@@ -1,6 +1,7 @@
 // Every command. A row's name leaves out the flags that only make the command run without questions.
 import { runNode } from "./run-node.ts";
 import type { Interface, Side } from "./side.ts";
+import { withSchedule } from "./with-schedule.ts";
 
 const main = "node_modules/transactional-inbox/dist/cli/main.js";
 const withModule = "--module shop.mjs";
@@ -86,6 +87,7 @@ export const readingCommands: readonly Interface[] = [
   preview("quarantine retry --all"),
   preview("cancel --destination email"),
   preview("cancel --destination email --tenant tenant-7"),
+  withSchedule(preview("schedule end nightly")),
   replayNewest,
   reading("replay list"),
   reading("reconcile --file sent.txt --tenant tenant-7", "--consumer shop --producer web"),

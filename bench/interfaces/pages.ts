@@ -4,6 +4,7 @@ import { prometheus } from "transactional-inbox/prometheus";
 import { identityDigest } from "../../src/message/identity.ts";
 import { derivedEffectId } from "../../src/outbox/effect-id.ts";
 import type { Interface, Side } from "./side.ts";
+import { withSchedule } from "./with-schedule.ts";
 
 /** Resolves with the body of the answer. Rejects unless that is a page or a redirect. */
 async function request({ shop }: Side, path: string, form?: URLSearchParams): Promise<string> {
@@ -86,6 +87,7 @@ export const pages: readonly Interface[] = [
   ].map(page),
   { ...page(cancelPath), name: "GET /cancel?destination=email&id=…" },
   tryPage,
+  withSchedule(page("/end-schedule?consumer=shop&route=nightly")),
   {
     name: "a scrape of Prometheus",
     async run(side) {

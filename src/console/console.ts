@@ -28,6 +28,7 @@ import { cancelPage, decideCancel } from "./cancel-page.ts";
 import { consumerPage } from "./consumer-page.ts";
 import { decideCounted } from "./decide-many.ts";
 import { decisions } from "./decisions.ts";
+import { decideEndSchedule, endSchedulePage } from "./end-schedule-page.ts";
 import { entries } from "./entries.ts";
 import { decideEntry } from "./decide-entry.ts";
 import { entry } from "./entry.ts";
@@ -112,6 +113,7 @@ const pages: Readonly<Record<string, (visit: Visit) => Page | Promise<Page | str
   "cancel-matching": cancelMatchingPage,
   "give-up": giveUpPage,
   pause: pausePage,
+  "end-schedule": endSchedulePage,
   try: tryPage,
   retention,
   decisions,
@@ -125,6 +127,7 @@ const actions: Readonly<Record<string, (visit: Visit, form: URLSearchParams) => 
   "cancel-matching": decideCancelMatching,
   "give-up": decideGiveUp,
   pause: decidePause,
+  "end-schedule": decideEndSchedule,
   try: decideTry,
 };
 

@@ -11,6 +11,7 @@ import { count, duration, mostCounted, short, time } from "./show.ts";
 import { table } from "./table.ts";
 import { link, waitingIn, type Visit } from "./visit.ts";
 import { routeTable } from "./route-table.ts";
+import { scheduleTable } from "./schedule-table.ts";
 
 const shown = 15;
 
@@ -21,7 +22,9 @@ export async function consumerPage(visit: Visit): Promise<Page> {
   const queue = queues.find((row) => row.consumer === consumer);
   const applied = await appliedSection(visit, consumer);
   const routes = await routeTable(visit, consumer);
+  const schedules = (await visit.admin.schedules()).filter((one) => one.consumer === consumer);
   const isKnown =
+    schedules.length > 0 ||
     queue !== undefined ||
     routes !== false ||
     (await visit.admin.consumers()).some((one) => one.consumer === consumer);
@@ -34,6 +37,7 @@ export async function consumerPage(visit: Visit): Promise<Page> {
 <p class="row"><a href="${link(visit, "waiting", { consumer })}">${count(queue ? waitingIn(queue) : 0, mostCounted)} waiting</a>
 <a href="${link(visit, "entries", { consumer })}">${count(queue?.quarantined ?? 0, mostCounted)} in quarantine</a></p></div>
 ${routes}
+${scheduleTable(visit, schedules)}
 ${routes !== false && destinationTable(visit, await visit.admin.pausedParts())}
 ${failingSection(visit, await listFailing(store, { consumer }))}
 ${await quarantineSection(visit, consumer)}

@@ -12,6 +12,7 @@ import { html, type Html } from "./html.ts";
 import { tenantLink } from "./message.ts";
 import { bar, type Page } from "./page.ts";
 import { allPauses, pauseTable } from "./pause-table.ts";
+import { scheduleTable } from "./schedule-table.ts";
 import { counted } from "./show.ts";
 import type { Visit } from "./visit.ts";
 
@@ -35,11 +36,12 @@ function findingsOf(store: Store): Promise<readonly Finding[]> {
 /** How everything is doing, and the one thing that needs somebody most. */
 export async function overview(visit: Visit): Promise<Page> {
   const { store, queues } = visit;
-  const [states, paused, findings, traffic] = await Promise.all([
+  const [states, paused, findings, traffic, schedules] = await Promise.all([
     visit.admin.consumers(),
     visit.admin.pausedParts(),
     findingsOf(store),
     routeTraffic(store),
+    visit.admin.schedules(),
   ]);
   const refusing = traffic.filter((row) => row.refusing !== undefined);
   const [urgent, consumers] = await Promise.all([
@@ -52,6 +54,7 @@ export async function overview(visit: Visit): Promise<Page> {
       code !== "consumer-paused" &&
       code !== "part-paused" &&
       code !== "consumer-failing" &&
+      (code !== "schedule-overdue" || schedules.some(({ state }) => state === "overdue")) &&
       (code !== "route-refusing" || refusing.length > 0),
   );
   const failing = await listFailing(store);
@@ -67,6 +70,7 @@ ${tried !== undefined && html`<p role="status">The relays were asked to try ${tr
 <div data-live="notes">${notes(visit, current, await downTenants(visit, current, failing))}</div>
 <div data-live="failing">${failingTable(visit, failing)}</div>
 <div data-live="consumers">${consumers}</div>
+<div data-live="schedules">${scheduleTable(visit, schedules)}</div>
 <div data-live="destinations">${destinationTable(visit, paused, failing)}</div>`,
   };
 }

@@ -12,6 +12,7 @@ import { countStuck, isOnlyRecipients, type Stuck } from "../store/stuck/stuck.t
 import { showDuration } from "../util/duration.ts";
 import { countedPart, ifAny, type Part, type Problem } from "./check.ts";
 import { missingTypeProblem } from "./missing-type-problem.ts";
+import { overdueSchedules } from "./overdue-schedules.ts";
 import { stalledSources } from "./stalled-sources.ts";
 import { commandsFor, isOfOpenReplay, unfinishedReplays, waitsForReplay } from "./unfinished-replays.ts";
 import { strayProblem, unroutedProblem, withoutRoutesAdvice } from "./unrouted-problem.ts";
@@ -209,6 +210,9 @@ export const stuckChecks = {
       sources.filter((one) => !isOfOpenReplay(one, replays)),
       consumers,
     ),
+
+  /** A schedule's tick is due, and no process has stored it: the consumer is stopped, or the route or its `schedule` was removed. */
+  "schedule-overdue": ({ stuck }) => overdueSchedules(withoutCause(stuck, "schedule")),
 } satisfies Record<string, (facts: StuckFacts) => Problem | undefined>;
 
 /** Two causes with one code are one finding. */

@@ -159,7 +159,8 @@ export const storeMetrics = {
     name: "inbox.stuck.messages",
     type: "gauge",
     unit: "{message}",
-    description: "Messages that have been failing or overdue for more than a minute.",
+    description:
+      "Messages that have been failing or overdue for more than a minute. An overdue schedule counts as one.",
     attributes: [consumer],
   },
   stuckEffects: {

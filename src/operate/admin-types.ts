@@ -26,6 +26,8 @@ import type { GivenUp, GiveUpOptions } from "./give-up.ts";
 import type { RetentionStatus } from "./retention/retention-status.ts";
 import type { RepairInput } from "./repair-message.ts";
 import type { WaitingPage, WaitingSearch, WaitingSearchOptions } from "./search-waiting.ts";
+import type { ScheduleName } from "./schedules.ts";
+import type { ScheduleStatus } from "../store/schedules/schedule-status.ts";
 import type { SettleInput } from "./settle-effect.ts";
 import type { RepairPreview, ShownEntry } from "./show-entry.ts";
 import type { ResendFilter, ResendOptions, Resent } from "./resend.ts";
@@ -243,6 +245,14 @@ export interface Admin {
    * some. Set alerts on the consumer's metrics, which count all messages.
    */
   routes(): Promise<readonly RouteStatus[]>;
+  /** The schedules of all consumers, each with its last and its next tick. Those that were ended are left out. */
+  schedules(): Promise<readonly ScheduleStatus[]>;
+  /**
+   * Ends a schedule whose route or option you have removed, and records that as a decision. Its missed ticks never run. Resolves with
+   * false if it was ended already. Rejects with `schedule-in-use` while a running process declares it, and with `invalid-option` for an
+   * unknown name.
+   */
+  endSchedule(name: ScheduleName, decider: Decider): Promise<boolean>;
   /** Searches what waits, also by a text or a time, and shows the beginning of each payload. The page says what it has not searched. */
   searchWaiting(options?: WaitingSearchOptions): Promise<WaitingPage>;
   /** Cancels an effect that has not been sent, records that as a decision, and says whether it came in time. */

@@ -46,6 +46,7 @@ import {
   type RepairInput,
 } from "./repair-message.ts";
 import { retryMatching } from "./retry-matching.ts";
+import { endSchedule, listSchedules } from "./schedules.ts";
 import { searchWaiting } from "./search-waiting.ts";
 import { pointerTree } from "../message/json-pointer.ts";
 import { movedValues } from "./hidden-parts.ts";
@@ -113,6 +114,8 @@ export function createAdmin(options: AdminOptions): Admin {
     pause: (what, decider) => setPause(store, { kind: "pause", what }, decider),
     resume: (what, decider) => setPause(store, { kind: "resume", what }, decider),
     pausedParts: () => listPausedParts(store),
+    schedules: () => listSchedules(store),
+    endSchedule: (name, decider) => endSchedule(store, name, decider),
     async explain(request) {
       checkOptions("explain: ", request, {
         ...queueFields,

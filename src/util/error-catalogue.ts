@@ -110,6 +110,8 @@ const final = {
   "invalid-effect": "The effect cannot be sent. The message says what is wrong with it.",
   "effect-conflict":
     "An effect with this id was asked for before with another payload, or a handler has asked for a cancelled id. Nothing was added. Give a new effect a new id, and a repeated effect the same payload.",
+  "schedule-in-use":
+    "A running process still declares this schedule. Remove the option and deploy that, or pause the route instead.",
   "source-in-use": "A process still reads this source. Stop it, then retire the source.",
   "source-unknown":
     "No source with this name has reported progress for the consumer. See: npx --no-install inbox status",

@@ -70,6 +70,8 @@ const rows: readonly (readonly [command: string, rest: string, names: string])[]
   ["reconcile", "--module SHOP --file LIST", "producer route"],
   ["reconcile", "--consumer shop", "otherConsumer"],
   ["reconcile", "--consumer shop --other-consumer shop", "otherSchema"],
+  ["schedule end", "? --why x", "route"],
+  ["schedule end", "orders --why x", "consumer"],
   ["rekey", "--why x", "consumer"],
   ["retention plan", "--restore 1d", ""],
   ["retention set", "9d --why x", "consumer"],

@@ -315,6 +315,22 @@ function pause(kind: "pause" | "resume", part: "consumer" | "route" | "destinati
   };
 }
 
+const endSchedule: FormRow = {
+  name: "end a schedule",
+  file: "end-schedule-page.ts",
+  async arrange(scene) {
+    await scene.leaveSchedule("shown");
+    return `/end-schedule?consumer=${scene.name}&route=shown`;
+  },
+  heading: /^End the schedule/,
+  meanwhile: (scene) => scene.leaveSchedule("other"),
+  changes: { shown: "gone" },
+  decision: "end-schedule",
+  result: /You ended the schedule/,
+  succeed: [],
+  later: (scene) => scene.leaveSchedule("later"),
+};
+
 export const rows: readonly FormRow[] = [
   ...(["retry", "apply", "discard"] as const).flatMap((action) => [
     manyEntries(action, false),
@@ -332,4 +348,5 @@ export const rows: readonly FormRow[] = [
   pause("pause", "consumer"),
   pause("pause", "destination"),
   pause("resume", "route"),
+  endSchedule,
 ];

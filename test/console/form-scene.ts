@@ -134,6 +134,15 @@ export class Scene {
     await this.#holdOpen((hold) => transaction(this.#store, (tx) => write(tx).then(hold)));
   }
 
+  /** Leaves a schedule as if its route had been removed. */
+  async leaveSchedule(route: string): Promise<void> {
+    await this.#pool.query(
+      `insert into inbox.schedule (consumer, name, route, cron, time_zone, missed, queue, next_at)
+       values ($1, $2, $2, '0 2 * * *', 'UTC', 'all', $1, now() + interval '1 day')`,
+      [this.name, route],
+    );
+  }
+
   /** The newest entry of a message or an effect. */
   async entry(messageId: string): Promise<string> {
     return (await this.#entries()).find((row) => row.messageId === messageId)!.id;
@@ -179,7 +188,7 @@ export class Scene {
     for (const commit of this.#commits.splice(0)) await commit();
   }
 
-  /** The state of each message and effect that waits or has been in quarantine, of each pause, and of the destination's backoff. */
+  /** The state of each message and effect that waits or has been in quarantine, of each pause and schedule, and of the destination's backoff. */
   async states(): Promise<Readonly<Record<string, string>>> {
     const { admin, name } = this;
     const states: Record<string, string> = {};
@@ -194,6 +203,8 @@ export class Scene {
       states["consumer"] = "paused";
     if ((await admin.status()).some((one) => one.destination === name && one.pausedForMs !== undefined))
       states["destination"] = "backing off";
+    for (const { consumer, route, state } of await admin.schedules())
+      if (consumer === name) states[route] = state;
     return states;
   }
 }

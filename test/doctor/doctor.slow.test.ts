@@ -197,6 +197,12 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
     await reportProgress(store, reader, progress);
     await pool.query("update source set advanced_at = now() - interval '1 hour'");
   },
+  "schedule-overdue": async ({ pool }) =>
+    void (await pool.query(
+      `insert into schedule (consumer, name, route, cron, time_zone, missed, queue, next_at)
+       values ($1, 'nightly', 'nightly', '0 2 * * *', 'UTC', 'all', $1, now() - interval '1 hour')`,
+      [consumer],
+    )),
   "messages-expire": ({ store }) =>
     reportProgress(store, reader, { ...progress, behindMs: 5 * dayMs, keptMs: 7 * dayMs }),
   "quarantine-open": ({ store }) => put(store, "1"),

@@ -19,6 +19,7 @@ const notes = `
 The report shows:
   - the backlog of each consumer, destination (->) and route
   - what each route accepted and refused in the last 24 hours
+  - the last and the next tick of each schedule, in UTC
   - what the consumers did in the last five minutes
   - how far each source has been processed
   - how long ids are kept, and how much disk space the tables use
@@ -36,6 +37,7 @@ schema "inbox". With --json, the field is "backlog".
 Exit code 3 means one of the following. Run "inbox doctor" for advice.
   - A consumer or route is failing, or a route is refusing all requests.
   - Something is paused, needs a decision, or has been stuck for a minute.
+  - A schedule's tick is overdue.
   - Something is preventing expired ids from being deleted.`;
 
 /** `inbox status`: one page of numbers. */
@@ -79,6 +81,7 @@ async function readStatus({ admin, store }: Opened): Promise<Status> {
     queues: await admin.status(),
     consumers: await admin.consumers(),
     routes: await admin.routes(),
+    schedules: await admin.schedules(),
     pausedParts: await admin.pausedParts(),
     stuck: await admin.stuck(),
     activity: await recentActivity(store),

@@ -86,6 +86,7 @@ const needConsumer = [
   "retention set",
   "retention retire",
   "history resend",
+  "schedule end",
 ];
 const ofFormat =
   /^--(identity|producer|decoder|fingerprint|except|(id|key|type|time|tenant)-(path|header)|id-rule)$/;

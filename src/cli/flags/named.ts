@@ -62,6 +62,8 @@ function valuesOf(command: Command): Values {
   const values = { ...command.opts<Values>() };
   for (const [at, one] of command.registeredArguments.entries())
     values[one.name()] = command.processedArgs[at] as string;
+  // The row of a schedule may be all that is left of its route and its consumer, so the command looks there.
+  if (command.parent?.name() === "schedule") return {};
   // A repair gives a message a new producer. With an id, the producer is part of it, and the command fails if it finds nothing.
   const isOfId = values["id"] !== undefined && ["explain", "cancel", "erase"].includes(command.name());
   return isOfId || ["repair", "try"].includes(command.name()) ? { ...values, producer: undefined } : values;

@@ -15,12 +15,15 @@ import { mayBeOlder, type RouteStatus } from "../../store/queue/route-status.ts"
 import { refusalsOf } from "../../store/queue/route-traffic.ts";
 import { routeChecks } from "../../doctor/route-checks.ts";
 import { failsOnlyInPart } from "../../store/queue/failing-routes.ts";
+import { stateText } from "../../operate/schedules.ts";
+import type { ScheduleStatus } from "../../store/schedules/schedule-status.ts";
 
 /** All that `inbox status` shows. */
 export interface Status {
   readonly queues: readonly QueueStatus[];
   readonly consumers: readonly ConsumerState[];
   readonly routes: readonly RouteStatus[];
+  readonly schedules: readonly ScheduleStatus[];
   readonly pausedParts: readonly PausedPart[];
   readonly stuck: readonly Stuck[];
   readonly activity: readonly RecentActivity[];
@@ -47,6 +50,7 @@ export function pageOf(status: Status): string {
     })),
     plainTable(routes, routeCells),
     plainTable(routes, (row) => ({ ...trafficCells(row, nowOf(row)), ...pausedState(row) })),
+    plainTable(status.schedules, scheduleCells),
     plainTable(activity, activityCells),
     ...retentionTables(retention, consumers),
   ].filter((table) => table !== "");
@@ -163,6 +167,16 @@ function trafficCells(row: RouteStatus, now: ConsumerState | undefined): Readonl
     reasons: reasons.join(", ") || undefined,
   };
 }
+
+const scheduleCells = (row: ScheduleStatus): Readonly<Record<string, Value>> => ({
+  schedule: row.route,
+  consumer: row.consumer,
+  cron: `${row.cron} ${row.timeZone}`,
+  state: stateText(row),
+  "last tick": row.lastTick?.at,
+  outcome: row.lastTick && stateText(row.lastTick),
+  "next tick": row.nextAt,
+});
 
 /** The rate without the ignored messages, rounded. */
 function appliedPerSecond({ perSecond, applied, ignored }: RecentActivity): number {

@@ -143,9 +143,9 @@ export class Schedules implements Ticker {
           const most = own.missed === "latest" ? "latest" : Math.ceil(mostTicks / asked.length);
           const taken = takeTicks(this.#read, mark, { now, most });
           mark = taken.mark;
-          void moveMark(tx, { ...own, mark }, consumer);
           const target = { ...own, storesAs: own.names[0]! };
           messages.push(...taken.ticks.map((tick) => tickMessage(consumer, target, tick)));
+          void moveMark(tx, { ...own, mark }, { queue: consumer, digest: messages.at(-1)!.digest });
           served.push(own.route);
         }
         nextAt = Math.min(nextAt, mark.periods[0]!.next);

@@ -23,6 +23,8 @@ export interface DeclaredRoute {
   readonly log: Log;
   /** Whether the consumer has other routes, whose messages may be next in the line of a key. */
   readonly hasNeighbours: boolean;
+  /** Whether it has the option `schedule`. */
+  readonly hasSchedule?: boolean | undefined;
   /** The route's option of this name. */
   readonly keyless?: "parallel" | undefined;
   /** Whether its format names a key. */

@@ -59,7 +59,9 @@ export class ConsumerWatch {
     const takers = [...this.#workers].map(({ router }) => router.taker);
     if (takers.length === 1) return takers[0]!;
     const names = [...new Set(takers.flatMap(({ owns }) => owns))].sort();
-    return { owns: names, takes: names, isBrief: takers.every(({ isBrief }) => isBrief) };
+    const schedules = takers.flatMap((taker) => taker.schedules ?? []).sort();
+    const isBrief = takers.every((taker) => taker.isBrief);
+    return { owns: names, takes: names, isBrief, ...(schedules.length > 0 && { schedules }) };
   }
 
   /** Whether notifications of other processes arrive. */

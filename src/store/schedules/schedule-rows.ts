@@ -160,7 +160,7 @@ update inbox.schedule
 
 /** By primary key. */
 const moveSql = `
-update inbox.schedule set ${setMark}, queue = $7::text where consumer = $1::text and name = $2::text`;
+update inbox.schedule set ${setMark}, queue = $7::text, last_digest = $8::text::uuid where consumer = $1::text and name = $2::text`;
 
 /** A declaration, the mark with which it begins, and the worker of the process that makes it. */
 export interface Declared extends ScheduleKey, Declaration {
@@ -181,9 +181,9 @@ export const addSchedule = (tx: Connection, declared: Declared, queue: string): 
 export const redeclareSchedule = (tx: Connection, declared: Declared): Promise<unknown> =>
   tx.rows(declareSql, declaredValues(declared));
 
-/** Moves the mark of a locked schedule. The same transaction must store the ticks in `queue`. */
+/** Moves the mark of a locked schedule. The same transaction must store the ticks in `queue`, and `digest` is that of the last one. */
 export const moveMark = (
   tx: Connection,
   { consumer, name, mark }: ScheduleKey & { readonly mark: Mark },
-  queue: string,
-): Promise<unknown> => tx.rows(moveSql, [consumer, name, ...markValues(mark), queue]);
+  { queue, digest }: { readonly queue: string; readonly digest: string },
+): Promise<unknown> => tx.rows(moveSql, [consumer, name, ...markValues(mark), queue, digest]);

@@ -1,5 +1,6 @@
 import { queryByIndex, type StoreCore } from "../connection.ts";
 import { queuesIn, waitingLists } from "../queue/queue-status.ts";
+import { lateQueuesSql, withSchedules } from "./late-schedules.ts";
 
 /** Selects the queues of `waitingLists` and of more lists, each with the condition of an index that begins with the queue. */
 export function queuesSql(more: Readonly<Record<string, string>> = {}): string {
@@ -13,6 +14,16 @@ const namesSql = queuesSql({ awaited: "inbox.attempt t where t.awaited is not nu
 /** The queues in which something may wait. */
 export const queueNames = async (store: StoreCore): Promise<readonly string[]> =>
   (await queryByIndex<{ readonly queue: string }>(store, namesSql)).map(({ queue }) => queue);
+
+const namesWithLateSql = `${namesSql} union ${lateQueuesSql("$1")}`;
+
+/** `queueNames`, and the queues with a tick that has been due for longer than `afterMs`. */
+export const namesToSearch = (store: StoreCore, afterMs: number): Promise<readonly string[]> =>
+  withSchedules(store, async (hasSchedules) => {
+    if (!hasSchedules) return queueNames(store);
+    const rows = await queryByIndex<{ readonly queue: string }>(store, namesWithLateSql, [afterMs]);
+    return rows.map(({ queue }) => queue);
+  });
 
 /**
  * The queues `$1` as `n`, without those that are paused. Nothing in them counts as older than `n.resumed_at`. By decision_pause.

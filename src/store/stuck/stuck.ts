@@ -8,12 +8,14 @@ import { queueColumns, queueOf, type QueueFilter } from "../queue/queue-name.ts"
 import { isUnattended, queueStatus, type QueueStatus } from "../queue/queue-status.ts";
 import { nextSources, waitingSources } from "../queue/routes.ts";
 import { isTakenBy, listUnrouted, type Unrouted } from "../queue/unrouted.ts";
+import { scheduleStatus } from "../schedules/schedule-status.ts";
 import { callsOfPatience, listSchedules } from "../workers/schedule.ts";
 import { downRecipients, type DownRecipient } from "./down-recipients.ts";
 import { failingSql, mostStuck } from "./failing.ts";
+import { lateQueuesSql, withSchedules } from "./late-schedules.ts";
 import { allHeads, headsOf, overdueSql } from "./overdue.ts";
 import { pausedSources } from "./paused-sources.ts";
-import { queueNames } from "./queue-names.ts";
+import { namesToSearch } from "./queue-names.ts";
 import { findUnread } from "./unread.ts";
 import { readRouteNames } from "../queue/route-names.ts";
 
@@ -43,8 +45,9 @@ export interface Stuck {
   /**
    * `attempt`: they keep failing, and are tried again. `sender`: they failed, and their sender must deliver them again.
    * `turn`: they could be processed, and nothing takes them. `reader`: they wait at the broker, and no running process finishes them.
+   * `schedule`: the tick of one route is due, and no process has stored it. However many ticks were missed, they count as one.
    */
-  readonly waitsFor: "attempt" | "sender" | "turn" | "reader";
+  readonly waitsFor: "attempt" | "sender" | "turn" | "reader" | "schedule";
   /** Counted up to 1,001. */
   readonly count: number;
   /** For how long the oldest has been failing or overdue, in milliseconds. */
@@ -69,8 +72,13 @@ interface Row extends Omit<Stuck, "cause"> {
   readonly error: string | undefined;
 }
 
+/** A row for each queue whose schedules need a closer look. */
+const lateSql = `
+        union all
+        select l.queue, 'schedule', 0, 0, null, '[]', false, null, 0 from (${lateQueuesSql("$2")}) l where l.queue = any ($1::text::text[])`;
+
 /** The count of an overdue queue is that of its scheduled rows that are due, by waiting_scheduled. Its ready ones are added later. */
-const stuckSql = (failing: string, heads: string): string => `
+const stuckSql = (failing: string, heads: string, more = ""): string => `
 select ${queueColumns("s.queue")}, s.waits_for as "waitsFor", s.n::int as count, s.for_ms as "forMs", s.source, s.sources, s.drains, s.error,
        (select case when max(p.first_slot) > 0 then min(p.producer) filter (where p.first_slot = s.first_slot) end
           from inbox.producer_slots p where p.queue = s.queue) as producer
@@ -85,10 +93,11 @@ select ${queueColumns("s.queue")}, s.waits_for as "waitsFor", s.n::int as count,
                                                               and w.due_at < statement_timestamp() limit ${mostStuck + 1}) w
                                        limit ${mostStuck + 1}) due),
                o.for_ms, o.source, jsonb_build_array(o.source), o.drains, null, o.first_slot
-          from (${overdueSql(heads)}) o) s
+          from (${overdueSql(heads)}) o${more}) s
  order by s.for_ms desc`;
 
 const allSql = stuckSql(failingSql(), allHeads);
+const allWithLateSql = stuckSql(failingSql(), allHeads, lateSql);
 /** `$3`: the sources that are paused. `$4`: the others. */
 const besidePauseSql = stuckSql(failingSql("$3::text::text[]"), headsOf("$4::text::text[]"));
 
@@ -102,24 +111,50 @@ export async function findStuck(
   afterMs: number = stuckAfterMs,
   only?: readonly string[],
 ): Promise<readonly Stuck[]> {
-  const stored = await findStored(store, afterMs, only);
+  const names = only ?? (await namesToSearch(store, afterMs));
+  const found = names.length === 0 ? [] : await olderThan(store, names, afterMs);
+  const rows = found.filter(({ waitsFor }) => waitsFor !== "schedule");
+  const stored = await explainStored(store, rows, afterMs);
+  const ticks = rows.length < found.length ? await overdueTicks(store, names, afterMs) : [];
   const unread = (await findUnread(store, afterMs, only)).map((one): Stuck => ({
     ...one,
     destination: undefined,
     waitsFor: "reader",
     cause: undefined,
   }));
-  return [...stored, ...unread].sort((a, b) => b.forMs - a.forMs);
+  return [...stored, ...ticks, ...unread].sort((a, b) => b.forMs - a.forMs);
 }
 
-async function findStored(
+async function overdueTicks(
   store: StoreCore,
+  names: readonly string[],
   afterMs: number,
-  only: readonly string[] | undefined,
 ): Promise<readonly Stuck[]> {
-  const names = only ?? (await queueNames(store));
-  if (names.length === 0) return [];
-  const all = await afterSchedules(store, await olderThan(store, names, afterMs), afterMs);
+  return (await scheduleStatus(store, afterMs)).flatMap(
+    ({ consumer, route, overdueMs: forMs }): readonly Stuck[] =>
+      forMs === undefined || !names.includes(consumer)
+        ? []
+        : [
+            {
+              consumer,
+              destination: undefined,
+              routes: [route],
+              waitsFor: "schedule",
+              count: 1,
+              forMs,
+              cause: undefined,
+            },
+          ],
+  );
+}
+
+async function explainStored(
+  store: StoreCore,
+  older: readonly Row[],
+  afterMs: number,
+): Promise<readonly Stuck[]> {
+  if (older.length === 0) return [];
+  const all = await afterSchedules(store, older, afterMs);
   const rows = await openErrors(store, await afterHomePauses(store, all, afterMs));
   if (rows.length === 0) return [];
   const [queues, unrouted] = [await queueStatus(store, mostStuck + 1), await listUnrouted(store)];
@@ -169,8 +204,11 @@ export const isOnlyRecipients = ({ recipients, count }: Stuck): boolean =>
 
 /** The backlog of a paused route would hide what is stuck behind it, so its queue is searched again without it. */
 async function olderThan(store: StoreCore, names: readonly string[], ms: number): Promise<readonly Row[]> {
-  const all = await queryOften<Row>(store, allSql, [textArray(names), ms]);
-  const rows: Row[] = [];
+  const found = await withSchedules(store, (hasSchedules) =>
+    queryOften<Row>(store, hasSchedules ? allWithLateSql : allSql, [textArray(names), ms]),
+  );
+  const all = found.filter(({ waitsFor }) => waitsFor !== "schedule");
+  const rows = found.filter(({ waitsFor }) => waitsFor === "schedule");
   for (const queue of new Set(all.map((row) => queueOf(row)!))) {
     const own = all.filter((row) => queueOf(row) === queue);
     const paused = await pausedSources(store, queue, ms);
@@ -260,5 +298,10 @@ export function countStuck(all: readonly Stuck[], queue: QueueFilter): number {
         .filter((one) => one.waitsFor === waitsFor && queueOf(one) === queueOf(queue))
         .map(({ count }) => count),
     );
-  return countOf("sender") + countOf("reader") + Math.max(countOf("attempt"), countOf("turn"));
+  return (
+    countOf("sender") +
+    countOf("reader") +
+    countOf("schedule") +
+    Math.max(countOf("attempt"), countOf("turn"))
+  );
 }

@@ -24,4 +24,13 @@ export const scheduleOperations: Operations = {
     await consumer.close();
     return [dates[0]!.slice(5), await column("select cron from schedule")];
   },
+  "find an overdue schedule, and end it": async ({ admin, pool }) => {
+    await pool.query(
+      `insert into schedule (consumer, name, route, cron, time_zone, missed, queue, next_at)
+       values ('former', 'gone', 'gone', '0 2 * * *', 'UTC', 'all', 'former', '2020-01-01')`,
+    );
+    const stuck = (await admin.stuck()).filter(({ consumer }) => consumer === "former");
+    const ended = await admin.endSchedule({ route: "gone" }, { by: "ann", why: "a test" });
+    return [stuck.map(({ waitsFor }) => waitsFor), ended];
+  },
 };
