@@ -68,7 +68,7 @@ export function whyNotEnd({ schema }: StoreCore, schedule: KnownSchedule): strin
   return (
     `A running process, or a regular call of runDue, still declares the schedule of ${scheduleName(schedule)}. ` +
     "To end it for good, remove the option schedule or the route, deploy that, and try again. " +
-    `To hold its ticks back for a while, run: ${launcher} pause ${shellWord(consumer)} --route ${shellWord(route)}${place} --why "..."`
+    `To hold its ticks back for a while, run: ${launcher} inbox pause ${shellWord(consumer)} --route ${shellWord(route)}${place} --why "..."`
   );
 }
 
@@ -80,7 +80,7 @@ export function refuseIfDeclared(store: StoreCore, schedule: KnownSchedule): voi
 
 /** What the end of a schedule means. */
 export const endPreview = ({ nextAt }: ScheduleStatus): string =>
-  `No tick from ${nextAt.toISOString().replace(".000", "")} on will run, not even a missed one. Ticks that are stored already stay. ` +
+  `The tick of ${nextAt.toISOString().replace(".000", "")} and all later ones will not run, even if they are due. Ticks that are stored already stay. ` +
   "If a route declares the schedule again, it begins with its next tick.";
 
 /** Ends a schedule, and records the decision. Resolves with false if it was ended already. */

@@ -73,7 +73,7 @@ for (const [what, routes] of Object.entries({
 
     const command = (await it.finding())!.commands[0]!.replace(/^.*inbox /, "").replace('"..."', "gone");
     assert.match(await it.inbox(2, "schedule end job"), /needs a reason/);
-    assert.match(await it.inbox(0, "schedule end job --dry-run"), /No tick from .* would be ended/s);
+    assert.match(await it.inbox(0, "schedule end job --dry-run"), /will not run.* would be ended/s);
     const module = it.module(
       "shop",
       'defineConsumer({ name: "shop", pool, routes: { other: { handler() {} } } })',
@@ -144,7 +144,10 @@ test("a schedule cannot be ended while any replica declares it", async (t) => {
     .release({ routes: { job: { schedule: yearly, handler() {} }, other: { handler() {} } } })
     .start(quietly);
   await it.closing(define({ ...it.options, routes: { job: { handler() {} } } })).start(quietly);
-  assert.match(await it.inbox(1, "schedule end job --why x"), /remove the option.*pause shop --route job/);
+  assert.match(
+    await it.inbox(1, "schedule end job --why x"),
+    /remove the option.*inbox pause shop --route job/,
+  );
   assert.match(await it.inbox(2, "schedule end jbo --why x"), /These have one: the route "job" of "shop"/);
   assert.deepEqual(await it.admin.decisions(), []);
   await old.stop();
