@@ -104,6 +104,8 @@ const rarePromises: Partial<Record<PromiseName, Trial>> = {
 const usualPromises: Partial<Record<PromiseName, Trial>> = {
   "a claim in the caller's transaction commits or rolls back with it": { step: "own-transactions" },
   "a reminder runs once, when it is due": { step: "remind" },
+  "each tick that is owed runs once, in order": { step: "ticks" },
+  "a timer runs as its last call says, with its message's key": { step: "timers" },
   "an explanation is true": { step: "explain" },
   "each entry in quarantine has its dead letter": {
     step: "decide",

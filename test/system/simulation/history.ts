@@ -60,6 +60,8 @@ const placed = [
   "rekey",
   "resend",
   "give-up-waiting",
+  "ticks",
+  "timers",
 ] as const;
 
 export type StepKind = keyof typeof weights | (typeof placed)[number];
@@ -150,6 +152,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       deadLetters: false,
       letterHeaders: false,
       ownRoutes: false,
+      later: false,
       keylessInParallel: false,
       missesRow: false,
       keepsNothing: false,
@@ -170,6 +173,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
     kinds.splice(Math.ceil((2 * kinds.length) / 3), 0, "move-back", "send", "move");
     kinds.splice(1, 0, "migrate", "move");
   }
+  if (setup.later === true) kinds.splice(Math.ceil(kinds.length / 2), 0, "ticks", "timers");
   // It comes last, so the steps before it stay as they were.
   if (randomFor(seed, "pause-parts").chance(0.25)) kinds.push("pause-parts");
   if (setup.from === undefined && kinds.includes("handler")) kinds.push("give-up-waiting");

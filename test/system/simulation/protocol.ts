@@ -133,6 +133,8 @@ export interface Start {
   readonly socket: string;
   readonly queues: Readonly<Record<string, string>>;
   readonly broken: boolean;
+  /** The expression of its schedules, if its setup has `later`. */
+  readonly cron: string;
 }
 
 /** Tells a process to kill itself at a point, or the process `victim`. */

@@ -95,6 +95,8 @@ export interface Setup {
   readonly letterHeaders?: boolean;
   /** Whether it has a route destination for reminders, and its other destinations have a `failureRoute`. */
   readonly ownRoutes?: boolean;
+  /** Whether it has the routes of test/system/later, with schedules and timers. */
+  readonly later?: boolean;
   /** Whether its routes have `keyless: "parallel"`. Messages with a key must keep their order then too. */
   readonly keylessInParallel?: boolean;
   /** Whether the broken handler returns an update that changes no row, instead of throwing. */
@@ -158,6 +160,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
   const forgets = chance("forgets", 0.6) && times === "zoned" && protect === "ids";
   const destinations = oneOf("destinations", { http: 3, function: 2 });
   const knowsEarly = byType && outbox !== "around" && waysOfIgnoredCopies({ ways: others }).length > 0;
+  const days = chance("days", 0.25);
   const isNewest = release === "src" && from === undefined;
   const isOwnSender = others.includes("http") && (webhook === "function" || webhook === "vendor");
   const keepsNothing = isNewest && isOwnSender && chance("keepsNothing", 0.4);
@@ -189,7 +192,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     isolation: chance("isolation", 0.3) && form === "statements" ? "serializable" : "read committed",
     encrypted: chance("encrypted", 0.3),
     rough: true,
-    days: chance("days", 0.25),
+    days,
     byType,
     ignoresCopies: knowsEarly,
     // A copy of an applied message is a conflict before its handler can ignore it.
@@ -220,6 +223,8 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     letterHeaders: isNewest && chance("letterHeaders", 0.5),
     // The check needs the outcomes of effects, which are deleted with their ids.
     ownRoutes: isNewest && chance("ownRoutes", 0.5) && !forgets,
+    // Many schemas cannot have a schedule. The oracle expects no tick that comes by itself, and the steps end processes.
+    later: isNewest && chance("later", 0.4) && tenants.length === 0 && !days && queue !== "auto-delete",
     scheduled,
     newInstances: chance("newInstances", 0.6) && scheduled,
     maxElapsedMs: chance("maxElapsedMs", 0.2) ? 500 : undefined,

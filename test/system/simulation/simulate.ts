@@ -12,6 +12,7 @@ import { keepsHistory } from "./setup.ts";
 import type { Stage } from "./stage.ts";
 import { saveStandstill } from "./standstill.ts";
 import type { Journal } from "./world/journal.ts";
+import { checkLater } from "./world/later.ts";
 import { decide } from "./world/operator.ts";
 import { setPause } from "./world/pause.ts";
 import { decidePayouts } from "./world/payouts.ts";
@@ -107,4 +108,5 @@ async function play(world: World): Promise<void> {
   });
   journal.note("all is done");
   if (plan.setup.ownRoutes === true) await checkOwnRoutes(world);
+  await checkLater(world);
 }

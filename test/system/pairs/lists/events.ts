@@ -8,6 +8,7 @@ import { correct, killCorrection } from "../world/corrections.ts";
 import { askForErasure, erase, eraseAll } from "../world/erasures.ts";
 import { checkGivenUp, giveUp, sendHopeless } from "../world/give-up.ts";
 import type { Run } from "../world/journal.ts";
+import { ticks, timers } from "../world/later.ts";
 import { ownRoutes } from "../world/own-routes.ts";
 import { restoreService, sendToBrokenType, sendToDownService } from "../world/partial-failures.ts";
 import { rekey, retireKey } from "../world/rekey.ts";
@@ -118,7 +119,9 @@ export const events = {
     needs: ["history"],
     begin: (world) => world.fleet.deploy({ takesRefunds: true }),
     command(world): Promise<unknown> {
-      const route = world.has("own-routes", "settle") ? ["--route", world.release.route] : [];
+      const route = world.has("own-routes", "settle", "ticks", "timers")
+        ? ["--route", world.release.route]
+        : [];
       return world.operator.untilDone(
         "history",
         "apply",
@@ -168,6 +171,24 @@ export const events = {
     },
     heldBackBy: outages,
     ...settling,
+  },
+  ticks: {
+    since: "0.14.0",
+    ownCases: ["stripe", "source", "github,replicas,payload-keys,pause-consumer"],
+    refusedWith: { "many-schemas": /A schedule needs one schema/ },
+    excludes: {
+      function: "nothing stores a tick",
+      "rename-consumer": "the former consumer of a case would keep its schedules",
+    },
+    heldBackBy: outages,
+    ...ticks,
+  },
+  timers: {
+    since: "0.14.0",
+    ownCases: ["stripe", "source", "accept,many-schemas,payload-keys,stop"],
+    excludes: { "rename-consumer": "a timer waits only for the messages of the consumer that gets it" },
+    heldBackBy: outages,
+    ...timers,
   },
   "give-up": {
     since: "0.12.0",

@@ -1,5 +1,7 @@
 // Judges a case by what a user can see. The rules that need only the journal and the bookings are in history.ts.
 import { setTimeout as sleep } from "node:timers/promises";
+import { tickProducer } from "../../later/schedules.ts";
+import { visitProducer } from "../../later/timers.ts";
 import { maxDelayMs } from "../lists/entry.ts";
 import { credential } from "../lists/ways.ts";
 import { readWithKey, readWithoutKey } from "../world/decrypt.ts";
@@ -170,8 +172,10 @@ export class Oracle {
     if (place !== undefined) this.fail("no credential is stored", `it is in: ${place}`);
     if (!this.#world.isRequest) return;
     const rows = [...(await operator.waiting()), ...(await operator.quarantined())];
+    const isOwn = (producer = ""): boolean =>
+      producer.startsWith(">") || [tickProducer, visitProducer].includes(producer);
     for (const { consumer, producer, messageId } of rows)
-      if (consumer?.includes("#") === false && !producer?.startsWith(">"))
+      if (consumer?.includes("#") === false && !isOwn(producer))
         this.fail("a request is not stored", `${messageId} is stored for ${consumer}`);
   }
 

@@ -12,6 +12,8 @@ export type PromiseName =
   | "each entry has its dead letter"
   | "a reminder runs once, when it is due"
   | "a reminder waits for earlier letters"
+  | "each tick that is owed runs once, in order"
+  | "a timer runs as its last call says, with its message's key"
   | "each unsent effect is reported once"
   | "each effect has one result"
   | "the history has each ended effect once"

@@ -55,7 +55,9 @@ async function begin(world: World, name: string): Promise<Correction> {
     // An erased letter cannot be corrected.
     ...(world.has("erasure", "erasure-by-handler") ? ["--allow-doubts"] : []),
     // The rename gives the former consumer a second route.
-    ...(world.has("rename-consumer", "own-routes", "settle") ? ["--route", world.release.route] : []),
+    ...(world.has("rename-consumer", "own-routes", "settle", "ticks", "timers")
+      ? ["--route", world.release.route]
+      : []),
   ];
   world.operator.corrections.push({ name, ids, words, beganAt: world.journal.note(`${name} begins`) });
   return world.operator.corrections.at(-1)!;

@@ -1,5 +1,6 @@
 import pg from "pg";
 import { migrate } from "transactional-inbox";
+import { runsTableSql } from "../../later/runs.ts";
 import { dayMs } from "../../simulation/protocol.ts";
 import { Clock } from "../../simulation/world/clock.ts";
 import { tenant, type Booking } from "./journal.ts";
@@ -37,6 +38,7 @@ export async function createTemplates(server: string, name: string): Promise<voi
       "create table booking (n serial, id text, key text, by text, at int, answer text, seen int)",
     );
     await pool.query("create table followed (id text)");
+    await pool.query(runsTableSql("public"));
     await pool.end();
   }
 }

@@ -24,6 +24,7 @@ import { eraseFromHandler } from "./erasures.ts";
 import { callMs } from "./gate.ts";
 import { joinedOn, type JoinedClient } from "./joined-client.ts";
 import { letterIn, markerOf, tenant, types, type Letter, type Run } from "./journal.ts";
+import { laterPartsOf } from "./later.ts";
 import { ownRoutesOf, reminderFor } from "./own-routes.ts";
 import { callService } from "./partial-failures.ts";
 import { changingKeys } from "./rekey.ts";
@@ -40,6 +41,8 @@ export interface Release {
   readonly isBroken: boolean;
   readonly brokenType?: Letter["type"] | undefined;
   readonly takesRefunds: boolean;
+  /** Whether its schedules have their second expression. */
+  readonly hasMovedTicks?: boolean;
 }
 
 export const firstRelease: Release = { name: "shop", route: "orders", isBroken: false, takesRefunds: false };
@@ -95,6 +98,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
       webhook: { ...route.webhook, ignoredStatus: 204, redirectsCommit: world.has("redirects") },
     });
   const own = world.has("own-routes") ? ownRoutesOf(world) : undefined;
+  const later = laterPartsOf(world);
   return define({
     ...(Object.assign({}, ...features.map((feature) => feature.consumer)) as object),
     ...(world.has("rekey") && { payloadKeys: changingKeys(world) }),
@@ -112,10 +116,12 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
       [release.route]: route,
       ...(name !== release.name && !isRenamed && { renamed: { handler } }),
       ...own?.routes,
+      ...later.routes,
       ...(world.has("settle") && payoutsOf().routes),
     },
     destinations: {
       ...own?.destinations,
+      ...later.destinations,
       ...(world.has("settle") && payoutsOf().destinations),
       ...(world.has("effects") && {
         [destination]: {

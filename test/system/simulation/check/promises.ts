@@ -50,6 +50,8 @@ export const promises = [
   "each entry in quarantine has its dead letter",
   "a reminder runs once, when it is due",
   "a reminder waits for the stored messages of its key",
+  "each tick that is owed runs once, in order",
+  "a timer runs as its last call says, with its message's key",
   "each effect that ends unsent is reported once",
   "each effect has one result",
   "a destination's history has each ended effect once, with its outcome",

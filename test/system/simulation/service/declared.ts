@@ -2,6 +2,8 @@ import { once } from "node:events";
 import type { Consumer, ConsumerDefinition, Run } from "transactional-inbox";
 import { tuning } from "../../../../src/util/tuning.ts";
 import { isAtLeast } from "../../../releases/releases.ts";
+import { scheduledRoutes } from "../../later/schedules.ts";
+import { timerParts } from "../../later/timers.ts";
 import { consumer as name, routeName, timing, type Start } from "../protocol.ts";
 import type { Way } from "../setup.ts";
 import { encryptionOf, handlerOf, historyOf, schemasOf, type Application } from "./application.ts";
@@ -62,6 +64,8 @@ function definitionOf(materials: Materials): ConsumerDefinition {
         { ...(setup.destinations === "http" ? { via: () => made } : made), ...history, ...failureRoute },
       ] as const,
   );
+  const timers = setup.later === true ? timerParts(product.core, start.name) : undefined;
+  const ticks = { cron: start.cron, schema: start.name, deadLetters: setup.deadLetters === true };
   return {
     ...options,
     ...timing,
@@ -76,11 +80,14 @@ function definitionOf(materials: Materials): ConsumerDefinition {
     routes: {
       ...Object.fromEntries(setup.ways.map((way) => [routeName(way), routeOf(materials, way)])),
       ...(setup.ownRoutes === true && ownRoutesOf(application)),
+      ...(setup.later === true && scheduledRoutes(product.core, ticks)),
+      ...timers?.routes,
     },
     destinations: {
       ...Object.fromEntries(destinations),
       ...(setup.deadLetters === true && { dead: () => product.core.sent() }),
       ...(setup.ownRoutes === true && ownDestinationsOf(product)),
+      ...timers?.destinations,
     },
   } as ConsumerDefinition;
 }

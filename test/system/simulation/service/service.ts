@@ -4,6 +4,7 @@ import { text } from "node:stream/consumers";
 import { inspect } from "node:util";
 import type { Consumer, Logger, MessageInput } from "transactional-inbox";
 import { resultOf } from "../../../support/failed-call.ts";
+import type { VisitMessage } from "../../later/timers.ts";
 import * as product from "../product.ts";
 import {
   consumer,
@@ -91,6 +92,12 @@ async function take({ declared }: Calls, way: "call" | "accept", payload: string
   return settle === "ack";
 }
 
+const visit = (
+  { declared }: Calls,
+  way: "accept" | "process",
+  asked: string,
+): Promise<{ readonly settle: string }> => declared.route("visits")[way](JSON.parse(asked) as VisitMessage);
+
 /** Resolves with the outcome, also if the transaction was asked to roll back. */
 async function bookInTransaction(
   { declared, application, inTransaction }: Calls,
@@ -118,6 +125,10 @@ function listenerOf({ fetch, troubles }: Running, calls: Calls): RequestListener
     const fail = (error: unknown): void => answer(503, String(error));
     if (request.url!.startsWith("/http?")) void receive(request, response);
     else if (request.url === "/health") troubles().then((found) => answer(200, found.join(", ")), fail);
+    else if (request.url!.startsWith("/visits/"))
+      text(request)
+        .then((asked) => visit(calls, request.url === "/visits/first" ? "accept" : "process", asked))
+        .then(({ settle }) => answer(settle === "ack" ? 200 : 503), fail);
     else if (request.url === "/transaction")
       text(request)
         .then((asked) => bookInTransaction(calls, JSON.parse(asked) as OwnTransaction))

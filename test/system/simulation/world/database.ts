@@ -1,4 +1,5 @@
 import pg from "pg";
+import { runsTableSql } from "../../later/runs.ts";
 import { schemaOf } from "../protocol.ts";
 import type { Product } from "../release.ts";
 import type { Setup } from "../setup.ts";
@@ -53,6 +54,7 @@ export class Database {
         n bigserial, by text, id text, key text, version int, amount int, way text, process int, earlier int, cached text, at float8, stamp timestamptz)`);
       await this.pool.query(`create table ${schema}.deferred (n int unique deferrable initially deferred)`);
       await this.pool.query(`create table ${schema}.followed (name text, at float8)`);
+      await this.pool.query(runsTableSql(schema));
       if (citus.rowCount === 1) await this.pool.query("select citus_schema_distribute($1)", [schema]);
     }
     if (citus.rowCount === 1) this.#distributed = this.#business;

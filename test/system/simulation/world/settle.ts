@@ -76,6 +76,7 @@ export async function leftOver(world: World): Promise<Missing> {
   const destinations = [
     ...destinationNames,
     ...(world.setup.ownRoutes === true ? ["remind", "payouts"] : []),
+    ...(world.setup.later === true ? ["alarm"] : []),
   ];
   for (const queue of [...destinations.map((destination) => ({ destination })), { consumer }]) {
     const rows = await waitingRows(world, queue);

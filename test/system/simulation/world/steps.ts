@@ -12,6 +12,7 @@ import { giveUpWaiting } from "./give-up-waiting.ts";
 import { giveUp, takeCopies } from "./giving-up.ts";
 import { sendIgnoredCopies } from "./ignored-copies.ts";
 import { killBroker, killOvertaken, killProcess, killServer } from "./kills.ts";
+import { missTicks, setTimers } from "./later.ts";
 import { lockSchema } from "./lock-schema.ts";
 import { decide, decideMany, decider, openEntries } from "./operator.ts";
 import { cancel } from "./cancel.ts";
@@ -78,6 +79,8 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   rekey,
   resend,
   remind,
+  ticks: missTicks,
+  timers: setTimers,
   explain,
   namesake,
   "own-transactions": sendInOwnTransactions,

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Admin, Logger, Store } from "transactional-inbox";
 import { seededRandom } from "../../../../examples/demo/random.ts";
+import { cronAt, farHour } from "../../later/schedules.ts";
 import { endedWait, failedStart, forgottenWait } from "../check/excuses.ts";
 import type { Plan } from "../history.ts";
 import { cardNumber, now, type Report, type Start } from "../protocol.ts";
@@ -52,6 +53,9 @@ export class World {
   broker!: Broker;
   broken = false;
   breaks = 0;
+  readonly tickHour = farHour();
+  /** Whether new processes have the second expression of the schedules. */
+  hasMovedTicks = false;
   readonly pauses: Pause[] = [];
   readonly replays: Replay[] = [];
   /** What the processes have logged. */
@@ -220,6 +224,7 @@ export class World {
       process,
       queues,
       broken,
+      cron: cronAt(this.tickHour, this.hasMovedTicks),
       program: release.program,
       version: release.version,
       socket: join(stage.directory, `${name}-${process}`),
