@@ -24,6 +24,9 @@ if (name === "reconcile") {
 } else if (name === "delayed") {
   const { benchDelayed } = await import("./delayed/main.ts");
   await benchDelayed({ quick });
+} else if (name === "schedules") {
+  const { benchSchedules } = await import("./schedules/main.ts");
+  await benchSchedules({ quick });
 } else if (name === "pages") {
   const { benchPages } = await import("./pages.ts");
   const prismaClient = process.env["PRISMA_CLIENT"]!;
@@ -33,7 +36,7 @@ if (name === "reconcile") {
   await benchIdSize(quick ? 5_000 : 100_000);
 } else {
   process.stderr.write(
-    `There is no benchmark "${name}". Choose from after-crash, delayed, id-size, idle, interfaces, ordinary, pages, reconcile, recovery, resend, tenants and waits, ` +
+    `There is no benchmark "${name}". Choose from after-crash, delayed, id-size, idle, interfaces, ordinary, pages, reconcile, recovery, resend, schedules, tenants and waits, ` +
       "or choose a workload with --only.\n",
   );
   process.exitCode = 2;
