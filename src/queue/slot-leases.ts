@@ -28,7 +28,12 @@ export interface SlotLeasesParts {
   readonly onError: (error: unknown) => void;
 }
 
-export interface LeaseRequest extends Omit<TakeRequest, "workerId" | "leaseMs" | "maxSlots" | "topUp"> {
+export interface LeaseRequest extends Omit<
+  TakeRequest,
+  "workerId" | "leaseMs" | "maxSlots" | "topUp" | "done"
+> {
+  /** The slots to give back first. Default: those that are finished when the take gets its turn, because it may need one of them. */
+  readonly done?: readonly Lease[];
   /** Default `free`. */
   readonly slots?: SlotChoice;
   /** Rows in hand that have not begun, and whose lines this take may continue. */
@@ -165,6 +170,7 @@ export class SlotLeases {
 
   async #take({ slots = "free", continues = [], onFree, ...request }: LeaseRequest): Promise<Taken> {
     const { store, queue, workerId, leaseMs, maxSlots } = this.#parts;
+    const { done = this.finished() } = request;
     const askedAt = performance.now();
     // A finished slot may be on its way back. The others must not go back before this take has ended, or its rows would have no lease.
     const own =
@@ -181,12 +187,13 @@ export class SlotLeases {
     try {
       const { messages, more } = await take(store, queue, {
         ...request,
+        done,
         workerId,
         leaseMs,
         maxSlots: slots === "own" ? 0 : maxSlots,
         topUp: { slots: ofSlots, number: ++this.#takes, isInTurn: slots !== "free-first" },
       });
-      this.givenBack(request.done);
+      this.givenBack(done);
       // Calls may still run under a lease that was given up meanwhile, and nothing says any more which keys they have.
       const lost = own.filter((held) => this.#find(held) !== held);
       const valid = messages.filter(
