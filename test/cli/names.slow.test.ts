@@ -57,6 +57,7 @@ const rows: readonly (readonly [command: string, rest: string, names: string])[]
   ["quarantine discard", "--expected 0 --why x", decide],
   ["quarantine repair", "--module SHOP --id-from header:id --why x", "group"],
   ["quarantine repair", "--module SHOP --id-from header:id --group g --why x", "route"],
+  ["quarantine settle", "1 --arrived --why x", ""],
   ["quarantine purge", "--decided-before 1d --why x", "consumer destination"],
   ["cancel", "--at-most 9 --why x", "destination"],
   ["cancel", "--module SHOP --at-most 9 --why x", "destination"],
