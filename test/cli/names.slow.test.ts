@@ -14,7 +14,7 @@ const notNames = new Set(
    projection compensate effects kafka kafkaGroup handlerVersion lanes rate allowMissing file query queryFile sentDatabase format column
    fingerprint margin sqs pubsub jetstream rabbitmq rabbitmqVhost brokerRetention logRetention longestOutage maxRewind maxRedrive
    producerRetry outboxReplay partnerRetry restore producerRestore plannedReplay requestTolerance window files identity idPath idHeader
-   idRule keyPath typePath timePath tenantPath keyHeader typeHeader timeHeader tenantHeader decoder except messages ignore`.split(
+   idRule keyPath typePath timePath tenantPath keyHeader typeHeader timeHeader tenantHeader decoder except messages ignore result`.split(
     /\s+/,
   ),
 );
