@@ -96,7 +96,7 @@ async function service(t: TestContext) {
     async storeTicks(): Promise<void> {
       const { consumer, definition } = replicas.at(-1)!;
       const store = await consumer.store();
-      const schedules = (await openSchedules({ definition, store, ticking: {} as never }))!;
+      const schedules = (await openSchedules({ definition, store, ticking: {} }))!;
       await schedules.declare();
       assert.deepEqual((await schedules.store()).routes, ["night"]);
     },
@@ -107,7 +107,8 @@ async function service(t: TestContext) {
       const nights = Array.from({ length: (now - first) / day + 1 }, (_, n) => dateOf(first + n * day));
       assert.deepEqual(await bookings(), nights);
     },
-    left: async () => (await pool.query("select queue, message_id, state from inbox.waiting")).rows,
+    left: async () =>
+      (await pool.query<{ queue: string }>("select queue, message_id, state from inbox.waiting")).rows,
   };
 }
 
