@@ -4,7 +4,7 @@ import { identityDigest } from "../message/identity.ts";
 import { cancelEffect, replaceEffect, type ChangeIn, type EffectAddress } from "../store/effects/cancel.ts";
 import type { NamedEffect } from "../store/effects/effect-results.ts";
 import { sendEffects } from "../store/effects/send.ts";
-import { lockTimer, noteCall, noteRun, readRun, type TimerRecord } from "../store/effects/timers.ts";
+import { lockTimer, noteCall, readRun, type TimerRecord } from "../store/effects/timers.ts";
 import { outboxProducer } from "../store/queue/earlier-messages.ts";
 import { showValue } from "../util/show-value.ts";
 import { withAddress } from "./check-effect.ts";
@@ -38,8 +38,8 @@ export async function setTimer(
     if (placed === "repeated") return false;
     if (placed === "taken") continue;
     const { suffix } = placed;
-    await noteRun(tx, record, { digest: runOf(timer, suffix).digest, suffix, request: timer.request });
-    if (cause !== undefined) await noteCall(tx, record, { cause, answer: "unknown" });
+    const run = { digest: runOf(timer, suffix).digest, suffix, request: timer.request };
+    await noteCall(tx, record, { run, cause, answer: "unknown" });
     return true;
   }
   throw new InboxError(
@@ -93,8 +93,8 @@ export const onLatestRun =
       return record.earlierAnswer as Answer;
     const run = runOf(timer, record.suffix);
     const answer = await change(tx, run);
-    if (record.wasSet && answer === "replaced")
-      await noteRun(tx, record, { digest: run.digest, suffix: record.suffix, request: undefined });
-    if (cause !== undefined) await noteCall(tx, record, { cause, answer });
+    const isMoved = record.wasSet && answer === "replaced";
+    const moved = isMoved ? { digest: run.digest, suffix: record.suffix, request: undefined } : undefined;
+    await noteCall(tx, record, { run: moved, cause, answer });
     return answer;
   };

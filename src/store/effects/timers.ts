@@ -5,25 +5,27 @@ import { hexOf } from "../digest-sql.ts";
 import { inSchema } from "../in-schema.ts";
 import type { ChangeIn } from "./cancel.ts";
 
-/** By `timer_pkey`. The update takes the row's lock, and fails above `read committed` if another transaction has changed the row. */
+/**
+ * By `timer_pkey`. The update takes the row's lock, and fails above `read committed` if another transaction has changed the row.
+ * `used_at` is the start of this transaction. Citus returns only immutable expressions, and the epoch of an interval is one.
+ */
 const lockSql = `
-insert into inbox.timer (digest) values ($1::text::uuid) on conflict (digest) do update set used_at = excluded.used_at`;
+insert into inbox.timer (digest) values ($1::text::uuid) on conflict (digest) do update set used_at = excluded.used_at
+returning extract(epoch from used_at - to_timestamp(0))::text as "transaction", run_digest::text as run, suffix, request,
+          calls[array_position(causes, $2::text::uuid)] as "call"`;
 
-/** By primary keys. It is a statement of its own, so that it sees what the lock has waited for. */
-const recordSql = `
-select extract(epoch from now())::text as "transaction", (t.run_digest is not null)::text as "wasSet", t.request,
-       case when exists (select from inbox.effect f where f.digest = t.run_digest offset 0) then t.suffix else '' end as suffix,
-       t.calls[array_position(t.causes, $2::text::uuid)] as "call"
-  from inbox.timer t where t.digest = $1::text::uuid`;
+/** By primary key. It is a statement of its own, so that it sees what the lock has waited for. */
+const isKeptSql = `
+select exists (select from inbox.effect f where f.digest = $1::text::uuid offset 0)::text as "isKept"`;
 
-/** By `timer_pkey`. */
-const noteCallSql = `
-update inbox.timer set causes = (array[$2::text::uuid] || causes)[1:1000], calls = (array[$3::text] || calls)[1:1000]
+/** By `timer_pkey`. Without `$2` the run stays, and without `$5` the calls do. */
+const noteSql = `
+update inbox.timer
+   set run_digest = coalesce($2::text::uuid, run_digest), suffix = coalesce($3::text, suffix),
+       request = case when $2::text is null then request else $4::text end,
+       causes = case when $5::text is null then causes else (array[$5::text::uuid] || causes)[1:1000] end,
+       calls = case when $5::text is null then calls else (array[$6::text] || calls)[1:1000] end
  where digest = $1::text::uuid`;
-
-/** The same. */
-const noteRunSql = `
-update inbox.timer set run_digest = $2::text::uuid, suffix = $3::text, request = $4::text where digest = $1::text::uuid`;
 
 /** By primary keys and attempt_digest. Always one row. */
 const runSql = `
@@ -77,34 +79,51 @@ export async function lockTimer(
   digest: string,
   cause: string | undefined,
 ): Promise<TimerRecord> {
-  await firstRow(tx, lockSql, [digest]);
-  const row = await firstRow(tx, recordSql, [digest, cause ?? null]);
+  const row = await firstRow(tx, lockSql, [digest, cause ?? null]);
+  const hasSuffix =
+    row["suffix"] !== "" && (await firstRow(tx, isKeptSql, [row["run"]]))["isKept"] === "true";
   const transaction = row["transaction"]!;
   const [calledIn, answer] = row["call"]?.split(" ") ?? [];
   return {
     digest,
     transaction,
-    wasSet: row["wasSet"] === "true",
-    suffix: row["suffix"]!,
+    wasSet: typeof row["run"] === "string",
+    suffix: hasSuffix ? row["suffix"]! : "",
     request: row["request"] ?? undefined,
     earlierAnswer: calledIn === transaction ? undefined : answer,
   };
 }
 
-/** Records that a message has made a call for a locked timer. */
-export const noteCall = (
-  tx: ChangeIn,
-  timer: TimerRecord,
-  call: { cause: string; answer: string },
-): Promise<unknown> =>
-  firstRow(tx, noteCallSql, [timer.digest, call.cause, `${timer.transaction} ${call.answer}`]);
+/** What a call has done to a timer. */
+export interface TimerNote {
+  /** The latest run, if the call has changed it. */
+  readonly run: Pick<TimerRecord, "digest" | "suffix" | "request"> | undefined;
+  /** The digest of the message that has made the call, if there is one. */
+  readonly cause: string | undefined;
+  readonly answer: string;
+}
 
-/** Records the latest run of a locked timer. */
-export const noteRun = (
+/** Records a call for a locked timer. */
+export async function noteCall(
   tx: ChangeIn,
   timer: TimerRecord,
-  run: Pick<TimerRecord, "digest" | "suffix" | "request">,
-): Promise<unknown> => firstRow(tx, noteRunSql, [timer.digest, run.digest, run.suffix, run.request ?? null]);
+  { run, cause, answer }: TimerNote,
+): Promise<void> {
+  if (run === undefined && cause === undefined) return;
+  const values = [
+    timer.digest,
+    run?.digest,
+    run?.suffix,
+    run?.request,
+    cause,
+    `${timer.transaction} ${answer}`,
+  ];
+  await firstRow(
+    tx,
+    noteSql,
+    values.map((value) => value ?? null),
+  );
+}
 
 /** Reads where a run stands. `messages`: the digests that its message may have. */
 export async function readRun(tx: ChangeIn, digest: string, messages: readonly string[]): Promise<RunState> {
