@@ -171,6 +171,9 @@ export class SlotLeases {
   async #take({ slots = "free", continues = [], onFree, ...request }: LeaseRequest): Promise<Taken> {
     const { store, queue, workerId, leaseMs, maxSlots } = this.#parts;
     const { done = this.finished() } = request;
+    // The take of another route may have given the slots back meanwhile.
+    if (request.maxMessages === 0 && done.length === 0 && slots === "free")
+      return { messages: [], more: false };
     const askedAt = performance.now();
     // A finished slot may be on its way back. The others must not go back before this take has ended, or its rows would have no lease.
     const own =

@@ -1,5 +1,5 @@
 // Turns the schedules of a consumer into stored messages. See contributing/decisions/0030-schedules.md.
-import type { Ticker, Ticking } from "../../inbox/worker/ticker.ts";
+import type { StoredTick, Ticker, Ticking } from "../../inbox/worker/ticker.ts";
 import { familyOf } from "../../message/descent.ts";
 import { clockOf } from "../../outbox/clock.ts";
 import { transaction, type Connection, type StoreCore } from "../../store/connection.ts";
@@ -50,6 +50,7 @@ interface Parts {
 export interface StoredTicks {
   /** The routes that have got ticks. */
   readonly routes: readonly string[];
+  readonly ticks: readonly StoredTick[];
   /** The earliest time of a tick that is not stored, unless its schedule waits for a stored tick or for the end of a pause. */
   readonly nextAt: number;
 }
@@ -131,8 +132,7 @@ export class Schedules implements Ticker {
       ]);
       const isPaused = (route: string): boolean =>
         pauses.isOn || pauses.routes?.split(" ").includes(route) === true;
-      const messages: StoredMessage[] = [];
-      const served: string[] = [];
+      const ticks: (StoredMessage & StoredTick)[] = [];
       let nextAt = Infinity;
       for (const own of asked) {
         const row = rows.find((one) => isSameSchedule(one, own));
@@ -144,14 +144,14 @@ export class Schedules implements Ticker {
           const taken = takeTicks(this.#read, mark, { now, most });
           mark = taken.mark;
           const target = { ...own, storesAs: own.names[0]! };
-          messages.push(...taken.ticks.map((tick) => tickMessage(consumer, target, tick)));
-          void moveMark(tx, { ...own, mark }, { queue: consumer, digest: messages.at(-1)!.digest });
-          served.push(own.route);
+          for (const tick of taken.ticks)
+            ticks.push({ ...tickMessage(consumer, target, tick), route: own.route });
+          void moveMark(tx, { ...own, mark }, { queue: consumer, digest: ticks.at(-1)!.digest });
         }
         nextAt = Math.min(nextAt, mark.periods[0]!.next);
       }
-      if (messages.length > 0) await acceptIn(tx, { consumer, handlerVersion }, lockTimeoutMs, messages);
-      return { routes: served, nextAt };
+      if (ticks.length > 0) await acceptIn(tx, { consumer, handlerVersion }, lockTimeoutMs, ticks);
+      return { routes: [...new Set(ticks.map(({ route }) => route))], ticks, nextAt };
     });
   }
 

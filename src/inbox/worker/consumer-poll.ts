@@ -10,7 +10,7 @@ import { within } from "../../util/within.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Router } from "../routing/router.ts";
 import { looksBetween } from "./rereader.ts";
-import { serveTicks, type Ticker, type Ticking } from "./ticker.ts";
+import { serveTicks, type StoredTick, type Ticker, type Ticking } from "./ticker.ts";
 
 /** A worker, as its consumer sees it. */
 export interface Watched {
@@ -18,6 +18,10 @@ export interface Watched {
   readonly router: Router;
   /** There may be waiting messages for it. */
   wake(): void;
+  /** This process has stored a tick for it. */
+  offerTick(tick: StoredTick): void;
+  /** Whether it has yet to take such a tick. */
+  awaitsTick(): boolean;
   /** There may be retried deliveries for it to read again. */
   reread(): void;
   /** Another consumer has taken over. */
@@ -108,19 +112,20 @@ export class ConsumerPoll {
       this.#rereadAt = askedAt;
       for (const worker of workers) worker.reread();
     }
-    if (dueInMs === 0) for (const worker of await this.#withWork()) worker.wake();
+    // A search for a tick that is about to be taken would find nothing, and hold up the takes of the other routes.
+    if (dueInMs === 0) for (const worker of await this.#withWork()) if (!worker.awaitsTick()) worker.wake();
     await report();
     return tickInMs === undefined ? dueInMs : Math.min(dueInMs || Infinity, tickInMs);
   }
 
-  /** Stores the ticks that are due, and wakes their workers. After a failure, the next look finds the same ticks. */
+  /** Stores the ticks that are due, and offers them to their workers. After a failure, the next look finds the same ticks. */
   async #serve(ticker: Ticker, look: ScheduleLook): Promise<void> {
     const { context, workers } = this.#parts;
     const workerOf = (route: string): Watched | undefined =>
       workers.values().find((one) => one.context.settings.route.name === route && !one.router.isRun);
     try {
-      const served = await serveTicks(ticker, look, (route) => workerOf(route)?.context.pause.isOn === false);
-      for (const route of served) workerOf(route)?.wake();
+      const ticks = await serveTicks(ticker, look, (route) => workerOf(route)?.context.pause.isOn === false);
+      for (const tick of ticks) workerOf(tick.route)?.offerTick(tick);
     } catch (error) {
       if (this.#isStopped || isStoreAway(error)) return;
       context.settings.log.failed("ticks", "Could not store the ticks of a schedule", error, "error");

@@ -244,6 +244,8 @@ export function createWorker({
     context: running,
     router,
     wake: () => feed.wake(),
+    offerTick: (tick) => feed.offerTick(tick),
+    awaitsTick: () => feed.awaitsTick,
     reread: () => rereader?.wake(),
     retire,
   };
