@@ -106,15 +106,14 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
    *
    * @remarks
    * `start` and `runDue` store the ticks, by PostgreSQL's clock. A new schedule begins with its next tick. A tick that fails holds up the
-   * later ones while it is retried, but not once it is in quarantine.
+   * later ones while it is retried, but not once it is in quarantine. So `retry.maxOutageMs` is 0, unless the route itself states it.
    *
    * A changed expression begins with its next tick too, after the ticks that the old one has missed. If both have one time of day, the
    * date of the change gets exactly one tick. During a rollout, the expression of the process that has started last holds, for as long as
    * that process runs.
    *
    * If you remove the option and add it again later, the time in between counts as downtime, unless an operator has ended the schedule.
-   * All versions of a consumer, such as `billing@2` and `billing@3`, share the schedule, and only one of them gets each tick. A consumer
-   * with many schemas cannot have a schedule.
+   * A consumer cannot have a schedule if it has many schemas, or a version in its name, such as `billing@2`.
    */
   readonly schedule?: string | Schedule | undefined;
   /**

@@ -42,8 +42,9 @@ export async function findSchedule(store: StoreCore, name: ScheduleName): Promis
   checkOptions("endSchedule: ", name, { route: required(aText), consumer: aText });
   const { route, consumer } = name;
   const all = await readSchedules(store, stuckAfterMs);
+  // A consumer that has got a version in its name must be able to end the schedule that it had before.
   const isOfConsumer = (one: KnownSchedule): boolean =>
-    consumer === undefined || [one.key.consumer, familyOf(one.consumer)].includes(familyOf(consumer));
+    consumer === undefined || [one.key.consumer, one.consumer].map(familyOf).includes(familyOf(consumer));
   const named = all.filter((one) => one.route === route && isOfConsumer(one));
   const isLive = ({ status }: KnownSchedule): boolean => status !== undefined;
   const live = named.filter(isLive);

@@ -3,23 +3,34 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { invalidOption } from "../../errors.ts";
 import { ignoresType } from "../../inbox/handlers/ignoring.ts";
 import { ids } from "../../inbox/protection.ts";
+import { descentOf } from "../../message/descent.ts";
 import { property } from "../../message/property.ts";
 import { tickType } from "../../message/tick.ts";
+import type { RetryOptions } from "../../queue/retry.ts";
 import { anObjectWith, anyOf, aText, mustBe, required } from "../../util/options/option-rules.ts";
 
 /** When a route gets its ticks. */
 export interface Schedule {
-  /** A cron expression, such as `"0 2 * * *"` for 02:00 each day. With six fields, the first is the second. */
+  /**
+   * A cron expression, such as `"0 2 * * *"` for 02:00 each day. With six fields, the first is the second.
+   *
+   * @remarks
+   * The five fields are the minute, hour, day of the month, month and weekday. Sunday is `sun`, 0 or 7. If you give both a day of the month
+   * and a weekday, it is enough that either matches: `"0 2 1 * mon"` runs on the first and on each Monday. To require both, write `+mon`.
+   *
+   * Forms that other tools read differently are refused: any `?`, a weekday as a number in six fields, and a day of the month beside a
+   * weekday without `+`, if there are six fields or one of the two begins with `*`.
+   */
   readonly cron: string;
   /**
    * The time zone of the expression, such as `"Europe/Berlin"`. Default `"UTC"`.
    *
    * @remarks
-   * If the clocks skip a tick's time, the tick comes when they jump. If they repeat its time, it comes only the first time. An expression
-   * that matches all 24 hours follows real time instead, so an hourly job runs 23 or 25 times on such a date.
+   * If the clocks skip a tick's time, the tick comes when they jump. If they repeat its time, it comes only the first time. A job that
+   * runs every hour, or more often, keeps its pace instead. So `"0 * * * *"` runs 23 or 25 times on such a date.
    */
   readonly timeZone?: string | undefined;
-  /** Which ticks run after downtime, a pause or a slow tick. `all`: each of them, in order. `latest`: only the last one. Default `all`. */
+  /** Which ticks run after downtime or a pause, or if they came due while an earlier tick was not finished. `all`: each of them, in order. `latest`: only the last one. Default `all`. */
   readonly missed?: "all" | "latest" | undefined;
 }
 
@@ -53,6 +64,7 @@ const aTick: StandardSchemaV1<Tick> = {
 interface Inherited {
   readonly protect?: { readonly kind: string } | undefined;
   readonly order?: string | undefined;
+  readonly retry?: RetryOptions | undefined;
 }
 
 interface ScheduledRoute extends Inherited {
@@ -61,6 +73,7 @@ interface ScheduledRoute extends Inherited {
 }
 
 interface ScheduledConsumer extends Inherited {
+  readonly name: string;
   readonly schema?: unknown;
   readonly destinations?: object | undefined;
 }
@@ -71,13 +84,24 @@ export const withTickOptions = <Route extends ScheduledRoute>(route: Route, cons
   validate: route.validate ?? aTick,
   protect: route.protect ?? (consumer.protect && ids()),
   order: route.order ?? (consumer.order && "park-key"),
+  retry: countingAttempts(route.retry ?? consumer.retry ?? {}, route.retry?.maxOutageMs),
 });
+
+/** Later ticks wait for a failing one, so no success could close an open breaker. A wrong value passes, to be refused later. */
+const countingAttempts = (retry: RetryOptions, maxOutageMs = 0): RetryOptions =>
+  typeof retry === "object" ? { ...retry, maxOutageMs } : retry;
 
 /** Throws `invalid-option` if a route with a schedule could lose ticks, reorder them, or mistake other messages for them. */
 export function checkScheduledRoute(name: string, route: ScheduledRoute, consumer: ScheduledConsumer): void {
   for (const option of ["source", "webhook", "format"])
     if (property(route, option) !== undefined)
       throw invalidOption(`A route with a schedule has no ${option}. Give the schedule a route of its own.`);
+  const descent = descentOf(consumer.name);
+  if (descent?.version !== undefined)
+    throw invalidOption(
+      "A consumer with a version in its name cannot have a schedule, because versions run side by side, and a tick must commit once. " +
+        `Move this route to a consumer of its own, such as defineConsumer({ name: "${descent.name}-jobs", … }).`,
+    );
   if (typeof consumer.schema === "function")
     throw invalidOption(
       "A schedule needs one schema, but the consumer's schema is a function. Move this route to a second consumer without that option. " +

@@ -1,6 +1,5 @@
 // Turns the schedules of a consumer into stored messages. See contributing/decisions/0030-schedules.md.
 import type { StoredTick, Ticker, Ticking } from "../../inbox/worker/ticker.ts";
-import { familyOf } from "../../message/descent.ts";
 import { clockOf } from "../../outbox/clock.ts";
 import { transaction, type Connection, type StoreCore } from "../../store/connection.ts";
 import { formerNames } from "../../store/former-names.ts";
@@ -26,6 +25,7 @@ import { quoteSchema } from "../../store/schema/schema-name.ts";
 import { namesOf } from "../bind-route.ts";
 import { named } from "../check-definition.ts";
 import type { ConsumerDefinition } from "../definition.ts";
+import { checkDialect } from "./dialects.ts";
 import { noMark, takeTicks, withExpression } from "./marks.ts";
 import { aSchedule } from "./schedule-option.ts";
 import { tickMessage } from "./tick-message.ts";
@@ -71,6 +71,7 @@ export async function openSchedules(parts: Parts): Promise<Schedules | undefined
       aSchedule(given, "schedule");
       const { cron, timeZone = "UTC", missed = "all" } = given;
       const declaration = { route, cron, timeZone, missed };
+      checkDialect(cron);
       read(declaration);
       return {
         ...declaration,
@@ -162,14 +163,16 @@ export class Schedules implements Ticker {
   /** `yields`: another declaration stays for as long as its process runs. Otherwise old and new replicas would keep replacing each other's. */
   #declare({ workerId, yields, now: given }: Declaring): Promise<number> {
     const { name, formerConsumer = name } = this.#parts.definition;
-    const consumer = familyOf(formerConsumer);
     return this.#transaction(given, async (tx, now) => {
       const earlier = await formerNames((sql, values) => tx.rows(sql, values), formerConsumer);
-      const rows = await lockSchedulesOf(tx, [name, formerConsumer, ...earlier].map(familyOf));
+      const rows = await lockSchedulesOf(tx, [name, formerConsumer, ...earlier]);
       const found = rowsOf(this.#all, rows);
       this.#own = this.#all.map((one) => {
         const row = found.get(one);
-        const key = { consumer: row?.consumer ?? consumer, name: row?.name ?? freeName(one.names[0]!, rows) };
+        const key = {
+          consumer: row?.consumer ?? formerConsumer,
+          name: row?.name ?? freeName(one.names[0]!, rows),
+        };
         const stays =
           row?.declared !== undefined && (row.declared === one.declared || (yields && row.isClaimed));
         if (!stays) {

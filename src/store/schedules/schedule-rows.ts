@@ -23,7 +23,7 @@ export interface Mark {
   readonly servedDate: string | undefined;
 }
 
-/** The primary key of a schedule. It outlasts versions and renames. */
+/** The primary key of a schedule. It outlasts renames. */
 export interface ScheduleKey {
   readonly consumer: string;
   readonly name: string;

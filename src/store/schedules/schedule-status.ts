@@ -1,5 +1,4 @@
 // Judges each schedule for people. Health, status, doctor, metrics and console all get their answer here.
-import { familyOf } from "../../message/descent.ts";
 import type { Identity } from "../../message/message.ts";
 import { queryByIndex, type StoreCore } from "../connection.ts";
 import { lastPartDecisions } from "../queue/part-pauses.ts";
@@ -52,7 +51,7 @@ export interface KnownSchedule extends Pick<ScheduleStatus, "consumer" | "route"
 }
 
 interface Row extends Pick<ScheduleStatus, "consumer" | "route" | "cron" | "timeZone">, Partial<Identity> {
-  readonly family: string;
+  readonly firstConsumer: string;
   readonly name: string;
   readonly nextAt: Date | undefined;
   readonly lastAt: Date | undefined;
@@ -69,7 +68,7 @@ interface Row extends Pick<ScheduleStatus, "consumer" | "route" | "cron" | "time
  * that no longer waits was applied or discarded, and a discard is remembered for good. So the answer outlasts the tick's id.
  */
 const listSql = `
-select s.queue as consumer, s.consumer as family, s.name, s.route, s.cron, s.time_zone as "timeZone", s.next_at as "nextAt",
+select s.queue as consumer, s.consumer as "firstConsumer", s.name, s.route, s.cron, s.time_zone as "timeZone", s.next_at as "nextAt",
        s.last_at as "lastAt", m.tenant, m.producer, m.message_id as id,
        case when s.last_digest is null then null
             when w.state in ('quarantined', 'discarded') then w.state
@@ -98,10 +97,9 @@ export async function readSchedules(store: StoreCore, afterMs: number): Promise<
   const calls = await listCalls(store);
   const takers = [...(await runningTakers(store))];
   return rows.map((row) => {
-    const { consumer, route, family, name } = row;
-    // The versions of a consumer share its schedules.
+    const { consumer, route, firstConsumer, name } = row;
     const declares = (queue: string, { schedules = [] }: Taker): boolean =>
-      [family, familyOf(consumer)].includes(familyOf(queue)) && schedules.includes(route);
+      [firstConsumer, consumer].includes(queue) && schedules.includes(route);
     const isDeclared = takers.some(([queue, all]) => all.some((taker) => declares(queue, taker)));
     const pause = decisions.find((one) => one.consumer === consumer && one.route === route);
     const everyMs = calls.find((call) => declares(call.queue, call))?.everyMs ?? 0;
@@ -112,7 +110,7 @@ export async function readSchedules(store: StoreCore, afterMs: number): Promise<
       isDeclared: isDeclared || row.isClaimed,
     };
     const status = statusOf(facts, afterMs + callsOfPatience * everyMs);
-    return { consumer, route, key: { consumer: family, name }, isDeclared: facts.isDeclared, status };
+    return { consumer, route, key: { consumer: firstConsumer, name }, isDeclared: facts.isDeclared, status };
   });
 }
 

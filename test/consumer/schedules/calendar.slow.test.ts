@@ -45,6 +45,23 @@ describe("the times of a schedule", { concurrency: 3 }, () => {
       assert.deepEqual(await it.times(), hours);
     });
 
+  // The first of January 2030 is a Tuesday.
+  for (const [cron, ...days] of [
+    ["0 2 1 * mon", "01", "07", "14"],
+    ["0 2 1-7 * +mon", "07"],
+    ["0 2 */2 * +mon", "07"],
+    ["0 2 * * 1", "07", "14"],
+    ["0 0 2 * * mon#2", "14"],
+  ] as const)
+    test(`"${cron}" runs on the days ${days.join(", ")}`, async (t) => {
+      const it = await jobs(t);
+      for (const day of ["01", "15"]) await it.call(`2030-01-${day}T01:00Z`, cron);
+      assert.deepEqual(
+        await it.dates(),
+        days.map((day) => `2030-01-${day}`),
+      );
+    });
+
   test("with the test kit, a monthly job runs once a month, although its ids are deleted", async (t) => {
     const prepare = (db: pg.Pool) => db.query("create table billed (date text)");
     await using kit = await createTestKit({ url: await testUrl(), prepare });

@@ -46,13 +46,12 @@ describe("a schedule that changes", { concurrency: 3 }, () => {
     );
   });
 
-  test("renames and versions keep the schedule's place", async (t) => {
+  test("renames keep the schedule's place", async (t) => {
     const it = await jobs(t);
     const renamed = (formerNames: string[]) => ({
       routes: { night: { schedule: two, handler: it.handler, formerNames } },
     });
     await it.call("2030-01-01T01:00Z", two);
-    await it.call("2030-01-01T04:00Z", two, { name: "shop@2" });
     await it.call("2030-01-01T04:00Z", two);
     await it.call("2030-01-02T04:00Z", two, renamed(["job"]));
     await it.call("2030-01-03T04:00Z", two, renamed([]));

@@ -41,12 +41,38 @@ test("a wrong expression or zone is refused at the start", async () => {
     await assert.rejects(start({ schedule }), { code: "invalid-option", message });
 });
 
+test("an expression that other tools read differently is refused, with its five fields if they are certain", async () => {
+  const unknown = "Write the minute";
+  for (const [schedule, advice] of [
+    ["0 2 * * ? *", 'Write "0 2 * * *"'],
+    ["0 2 1 * ? *", 'Write "0 2 1 * *"'],
+    ["0/15 9 ? * 2-6 *", 'Write "*/15 9 * * mon-fri"'],
+    ["0 9 ? * 3#2 *", 'Write "0 9 * * tue#2"'],
+    ["0 2 1 * ? 2040", unknown],
+    ["0 0 2 * * ?", 'Write "0 2 * * *"'],
+    ["0 0 2 ? * MON *", 'Write "0 2 * * MON"'],
+    ["0 0 2 ? * 2", unknown],
+    ["30 0 2 * * ?", unknown],
+    ["0 2 ? * 1", 'Write "0 2 * * 1"'],
+    ["0 0 2 * * 1-5", "names of the days"],
+    ["0 0 2 1-7 * mon", "put + before the weekday"],
+    ["0 2 */2 * mon", "put + before the weekday"],
+    ["0 2 1 * */2", "put + before the weekday"],
+  ] as const)
+    await assert.rejects(
+      start({ schedule }),
+      ({ message }: Error) => message.includes("does not mean the same") && message.includes(advice),
+      schedule,
+    );
+});
+
 test("an option that would lose or reorder ticks is refused", async () => {
   for (const [route, more, message] of [
     [{ source: handler }, {}, /has no source/],
     [{ protect: idempotent() }, {}, /leave protect out/],
     [{ order: "skip" }, {}, /run in order/],
     [{ handler: byType({ paid: handler }, { others: "ignore" }) }, {}, /would ignore each tick/],
+    [{}, { name: "shop@2" }, /version in its name.*name: "shop-jobs"/],
     [{}, { schema: () => "tenant", schemas: "tenant%" }, /needs one schema/],
     [{}, { destinations: { job: { route: "job", failureRoute: "job" } } }, /cannot be a failureRoute/],
   ] as const)

@@ -64,6 +64,25 @@ describe("the ticks of a schedule", { concurrency: 3 }, () => {
       assert.deepEqual(await it.dates(), expected);
     });
 
+  test("seven bad ticks in a row use the consumer's attempts, hold up no other, and can be retried", async (t) => {
+    let failures = 0;
+    let isBroken = true;
+    const it = await jobs(t, (tick) => {
+      if (!isBroken || dayOf(tick) > 7) return;
+      failures++;
+      fail();
+    });
+    const retry = { delayMs: 1, maxDelayMs: 1, maxAttempts: 2 };
+    await it.call("2030-01-01T01:00Z", nightly);
+    await it.at("2030-01-09T04:00Z", nightly, { retry }).start(quietly);
+    await it.booked(2);
+    assert.deepEqual([await it.dates(), failures], [january(8, 9), 14]);
+    isBroken = false;
+    await it.retryAll();
+    await it.booked(9);
+    assert.deepEqual((await it.dates()).toSorted(), january(1, 2, 3, 4, 5, 6, 7, 8, 9));
+  });
+
   test("a tick that an operator gives up on holds up no other", async (t) => {
     const it = await jobs(t, (tick) => (dayOf(tick) === 1 ? fail() : undefined));
     for (const day of ["01T01", "02T04"]) await it.call(`2030-01-${day}:00Z`, nightly);
