@@ -48,7 +48,7 @@ export const tenantLink = (visit: Visit, tenant: string | undefined, most = 60):
 
 const states: Readonly<Record<MessageState, readonly ["" | "good" | "wait" | "bad", string]>> = {
   applied: ["good", "Applied"],
-  superseded: ["good", "Skipped, because a newer version was applied"],
+  superseded: ["good", "Skipped, because a newer version was applied, or its timer was changed"],
   sent: ["good", "Delivered"],
   ready: ["wait", "Waiting"],
   scheduled: ["wait", "Waiting for its next attempt"],

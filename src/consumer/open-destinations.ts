@@ -4,6 +4,7 @@ import type { EffectCheck } from "../inbox/handlers/handler-outbox.ts";
 import { injectionOf, needsProvider } from "../inbox/handlers/injection.ts";
 import type { Query } from "../message/query.ts";
 import { describeIssues } from "../message/schema.ts";
+import { withoutTimer } from "../message/timer-header.ts";
 import { clockOf } from "../outbox/clock.ts";
 import { withTraceMark } from "../outbox/own-trace.ts";
 import { refuseNearNames } from "../util/options/unknown-names.ts";
@@ -77,7 +78,7 @@ export function effectCheck(definition: ConsumerDefinition): EffectCheck {
       const declared = destinations[name];
       if (isRouteDestination(declared)) {
         checkForRoute(definition, declared.route, effect);
-        return { ...effect, headers: withTraceMark(effect.headers, call), mayBePassed: true };
+        return { ...effect, headers: withTraceMark(withoutTimer(effect.headers), call), mayBePassed: true };
       }
       const schema = (declared as { readonly validate?: StandardSchemaV1 }).validate;
       if (!schema) return effect;

@@ -1,6 +1,7 @@
 // Nobody can tell whether a value is personal data. But no erasure removes ids, so a timer that only repeats them reveals nothing more.
 import { ignore, unlessThrown } from "../errors.ts";
 import { literalPattern, textSearch } from "./text-search.ts";
+import { timerHeader } from "./timer-header.ts";
 import { traceHeaders } from "./trace-headers.ts";
 import { decodeUtf8 } from "./utf8.ts";
 
@@ -25,6 +26,7 @@ export interface Sought {
 /** Whether a header describes the request, and never a person. A trace's baggage can hold anything. */
 const isTechnical = (name: string): boolean =>
   name === "content-type" ||
+  name === timerHeader ||
   (!/baggage|uberctx/i.test(name) && traceHeaders.some((names) => names.test(name)));
 
 const fieldName = /^[a-z_$][a-z_$-]*\d?$/i;

@@ -4,6 +4,7 @@ import { derivedEffectId, isDerivedEffectId } from "../outbox/effect-id.ts";
 import { asLatestRuns } from "../outbox/timer-id.ts";
 import { effectEnds } from "../store/effects/effect-results.ts";
 import { findByWireId } from "../store/explain/by-wire-id.ts";
+import { isFromOutbox } from "../store/queue/earlier-messages.ts";
 import { effectsOfMessage } from "../store/explain/effects-of-message.ts";
 import {
   findNames,
@@ -39,7 +40,7 @@ export { isDerivedEffectId };
 /**
  * What became of a message or an effect.
  * - `applied`: the handler's changes are committed, or no handler took it (see `ignoredAt`). `sent`: the destination confirmed the effect.
- * - `superseded`: a newer version of its entity was applied while it waited.
+ * - `superseded`: a newer version of its entity was applied while it waited, or its timer was set again or cancelled.
  * - `ready`, `scheduled`, `behind`: it waits. See `waitsFor`.
  * - `quarantined`: it needs a decision. `discarded`: someone decided not to process it.
  * - `failed`: attempts failed and it is not stored, so the broker delivers it again.
@@ -169,7 +170,11 @@ export async function explain(
     : await (redaction === undefined ? findNames : allNames)(store, id, request);
   const ofDigest = names.length === 0 && (await effectSentAs(store, { ...request, id: `sha256-${id}` }));
   if (ofDigest) return explain(store, ofDigest, redaction);
-  const all = await explainNamed(store, (await ifAllowed(asLatestRuns(store, names))) ?? names, redaction);
+  const all = await explainNamed(
+    store,
+    (await ifAllowed(withLatestRuns(store, names, request))) ?? names,
+    redaction,
+  );
   if (redaction === undefined) return all;
   if (exact && request.consumer !== undefined && all[0]?.state === "unknown") {
     const stored = await storedIdentity(store, request.consumer, { tenant, producer, id });
@@ -183,6 +188,25 @@ export async function explain(
     const idempotencyKeys = await idempotencyKeysOf(store, one.destination, one);
     return { ...shown, idempotencyKeys, ...(causedBy.length > 0 && { causedBy }) };
   });
+}
+
+/** Names the latest run of each timer in place of its first, and adds that run's message. */
+async function withLatestRuns(
+  store: Store,
+  names: readonly TraceName[],
+  request: ExplainRequest,
+): Promise<readonly TraceName[]> {
+  const latest = await asLatestRuns(store, names);
+  if (request.destination !== undefined) return latest;
+  // A search among one consumer's messages has found no effects.
+  const effects = names.filter(isFromOutbox).map(({ tenant, producer, id }) => {
+    const [destination, ...rest] = producer.slice(1).split("@");
+    return { destination, tenant, producer: rest.join("@"), id };
+  });
+  const ids = new Set([...latest, ...(await asLatestRuns(store, effects))].map(({ id }) => id));
+  const later = [...ids].filter((id) => id.startsWith(`${request.id}#run-`));
+  const found = await Array.fromAsync(later, (id) => findNames(store, id, request));
+  return [...latest, ...found.flat().filter(isFromOutbox)];
 }
 
 /** The effect that its receiver knows by this id. It reads by indexes. */

@@ -8,13 +8,18 @@ import { effectDigest } from "./effect-id.ts";
 /** Leaves room for a suffix within the limit of an id. */
 export const maxTimerIdBytes = 1_000;
 
+const runEnding = /#run-[0-9a-f]{16}$/;
+
+/** The suffix in the id of a run. It is empty for the first run. */
+export const suffixOf = (id: string): string => runEnding.exec(id)?.[0] ?? "";
+
 /** The suffix of a timer's next run. Calls that overlap in one transaction get the same suffix, and so cannot make two runs. */
 export const nextSuffix = ({ suffix, transaction }: TimerRecord): string =>
   `#run-${hash("sha256", `${suffix} ${transaction}`, "hex").slice(0, 16)}`;
 
 /** Gives a call the id of its timer, if it has that of a run. A handler may pass on `message.id`. */
 export function withTimerId<Call extends { readonly id: string }>(call: Call): Call {
-  const id = typeof call?.id === "string" ? call.id.replace(/#run-[0-9a-f]{16}$/, "") : undefined;
+  const id = typeof call?.id === "string" ? call.id.replace(runEnding, "") : undefined;
   return id === undefined || id === call.id ? call : { ...call, id };
 }
 

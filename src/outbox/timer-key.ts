@@ -40,3 +40,9 @@ export function inheritedKey(
     );
   return undefined;
 }
+
+/** Gives an effect the key that `inheritedKey` has returned. */
+export const withInheritedKey = <Effect extends AskedEffect>(
+  effect: Effect,
+  key: string | undefined,
+): Effect => (key === undefined ? effect : { ...effect, key, inheritsKey: true });

@@ -10,7 +10,7 @@ const sizeSql = `
 select t.name as "table", sum(pg_catalog.pg_total_relation_size(c.oid))::float8 as bytes
   from pg_catalog.pg_class c
   cross join lateral (select case when c.relname in ('message', 'message_closed', 'response') then 'ledger'
-                                  when c.relname in ('effect', 'effect_bundle', 'effect_key', 'timer') then 'outbox'
+                                  when c.relname in ('effect', 'effect_bundle', 'effect_key', 'replacement', 'timer') then 'outbox'
                                   when c.relname in ('waiting', 'quarantine') then c.relname::text
                                   else 'other' end as name) t
  where c.relkind = 'r' and c.relnamespace = (select m.relnamespace from pg_catalog.pg_class m where m.oid = 'inbox.message'::regclass)

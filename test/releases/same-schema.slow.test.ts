@@ -39,7 +39,7 @@ for (const { commit } of releases)
     // These columns have come since.
     await stepByStep.pool.query(
       "alter table attempt add predates_window boolean default true, add window_ms bigint, add key_forms text; " +
-        "alter table waiting add first_failed_at timestamptz",
+        "alter table waiting add first_failed_at timestamptz, add inherits_key boolean",
     );
     for (const [way, upgrade] of Object.entries(ways)) {
       const database = await restored();

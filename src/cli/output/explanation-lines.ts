@@ -30,7 +30,7 @@ import { isPastLifetime } from "../../operate/past-lifetime.ts";
 
 const states: Readonly<Record<MessageState, string>> = {
   applied: "applied: the handler's changes are committed",
-  superseded: "superseded: a newer version was applied while it waited",
+  superseded: "superseded: a newer version was applied while it waited, or its timer was changed",
   sent: "sent: the destination confirmed it",
   ready: "ready: it can be processed now",
   scheduled: "scheduled: it is tried again later",

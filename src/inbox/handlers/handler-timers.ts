@@ -3,12 +3,15 @@ import { randomUUID } from "node:crypto";
 import { descentOf } from "../../message/descent.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Message } from "../../message/message.ts";
+import { timerOf } from "../../message/timer-header.ts";
 import type { Timer } from "../../outbox/check-timer.ts";
+import { suffixOf } from "../../outbox/timer-id.ts";
 import type { KeySource } from "../../outbox/timer-key.ts";
 import { setTimer, type TimerCaller } from "../../outbox/timer-runs.ts";
 import type { ChangeIn } from "../../store/effects/cancel.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { InboxStatement } from "../../store/transaction/own-role.ts";
+import { isTimerRun } from "../item.ts";
 import type { OutboxCall } from "./change-effect.ts";
 import { asSentBefore } from "./effect-relatives.ts";
 
@@ -34,11 +37,14 @@ export const keySourceOf = (call: OutboxCall | undefined): KeySource | undefined
   call?.isBatch === true ? (call.subject as readonly Message[]) : call?.item?.message;
 
 /** Names the message of a handler for the record of a timer. A batch has no single message. */
-export const timerCallerOf = ({ context: { name }, item, isBatch }: OutboxCall): TimerCaller => ({
-  consumer: name.consumer,
-  cause: isBatch ? undefined : item && identityDigest("@timer", item),
-  isCorrection: descentOf(name.consumer)?.isCorrection,
-});
+export function timerCallerOf({ context: { name, settings }, item, isBatch }: OutboxCall): TimerCaller {
+  const caller = { consumer: name.consumer, isCorrection: descentOf(name.consumer)?.isCorrection };
+  if (isBatch || item === undefined) return caller;
+  // Such a route applies another payload under a known id as another message.
+  const payload = settings.protect.kind === "idempotent" ? item.fingerprint.digest : "";
+  const run = isTimerRun(item) ? { timer: timerOf(item.message)!, suffix: suffixOf(item.id) } : undefined;
+  return { ...caller, cause: identityDigest(`@timer${payload}`, item), run };
+}
 
 /** Makes these calls in their order, apart from those that are made already. `isEarly`: their handlers have not all ended. */
 export async function setTimers(

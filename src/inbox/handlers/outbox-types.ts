@@ -27,8 +27,8 @@ export interface HandlerOutbox extends HandlerChanges {
    * `await`: the timer commits with the handler's work, or the message fails. Throws `invalid-effect`.
    *
    * @remarks
-   * A timer that waits is moved, and keeps its key unless you pass another. A new timer gets the key of the message. A timer that has
-   * fallen due may already be a message. That message still runs, and the timer runs again at its new time. From the second run on,
+   * A timer that waits is moved, and keeps its key unless you pass another. A new timer gets the key of the message. Only the latest
+   * run of a timer runs: if the timer has fallen due, and its handler has not begun, that run is superseded. From the second run on,
    * the message's id ends with `#run-` and 16 digits. `setTimer`, `cancel` and `replace` take the id with or without that ending.
    *
    * If the same message is handled again, in any version of the consumer, its `setTimer`, `cancel` and `replace` leave the timer as it is.

@@ -14,8 +14,7 @@ export async function waitingForEarlier(
 ): Promise<ReadonlySet<TakenMessage>> {
   const asking = taken.filter((one) => isFromOutbox(one) && one.key !== undefined && !hasRouteKey(one));
   if (asking.length === 0) return new Set();
-  const lines = [...Map.groupBy(asking, lineOf).values()].map(positionsOf);
-  const putOff = await putOffBehindEarlier(store, lines, positionsOf(taken));
+  const putOff = await putOffBehindEarlier(store, positionsOf(asking), positionsOf(taken));
   const { waiting = [], rest = [] } = Object.groupBy(taken, (one) =>
     putOff.has(one.position) ? "waiting" : "rest",
   );

@@ -17,6 +17,8 @@ export interface AskedEffect extends Identity {
   readonly delayMs: number | undefined;
   /** Whether later effects with its key may pass it during that wait. */
   readonly mayBePassed?: boolean | undefined;
+  /** Whether it has its key only from the message that requests it. */
+  readonly inheritsKey?: boolean | undefined;
   /** After how many milliseconds it is too late to send it. */
   readonly lifetimeMs: number | undefined;
 }

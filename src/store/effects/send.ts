@@ -30,7 +30,7 @@ const sending = stated(
        inbox.send($1::text, $2::text::text[], $3::text::uuid[], $4::text::text[], $5::text::text[], $6::text::text[],
                   $7::text::text[], $8::text::text[], $9::text::text[], $10::text::text[], $11::text::bytea[],
                   $12::text::text[], $13::text::bytea[], $14::text::bigint[], $15::text::bigint[],
-                  $16::boolean), $17::text::uuid[])`,
+                  case when set_config('transactional_inbox.inherited_keys', $18::text, true) is not null then $16::boolean end), $17::text::uuid[])`,
 );
 
 /** The same for one effect, without arrays. */
@@ -106,7 +106,7 @@ export async function sendStatement(
   strict: boolean,
 ): Promise<Statement> {
   const checked = hexArray(effects.filter((one) => one.failsIfEndedUnsent).map(({ digest }) => digest));
-  if (effects.length === 1) {
+  if (effects.length === 1 && effects[0]!.inheritsKey !== true) {
     const effect = effects[0]!;
     const { digest, tenant, producer, id, key, type, time, lifetimeMs } = effect;
     const queue = destinationQueue(effect.destination);
@@ -153,6 +153,7 @@ export async function sendStatement(
       nullableNumberArray(effects.map(({ lifetimeMs }) => lifetimeMs)),
       strict,
       checked,
+      hexArray(effects.filter((one) => one.inheritsKey).map(({ digest }) => digest)),
     ],
   };
 }

@@ -3,7 +3,7 @@ import { hexArray } from "../array.ts";
 import { queryByIndex, type StoreCore } from "../connection.ts";
 import { hexOf } from "../digest-sql.ts";
 import { inSchema } from "../in-schema.ts";
-import type { ChangeIn } from "./cancel.ts";
+import type { CancelAnswer, ChangeIn } from "./cancel.ts";
 
 /**
  * By `timer_pkey`. The update takes the row's lock, and fails above `read committed` if another transaction has changed the row.
@@ -34,10 +34,38 @@ select case when w.state in ('ready', 'scheduled')
                                   where c.queue = w.queue and c.slot = w.slot and c.position = w.position and c.pending offset 0) then 'waiting'
             when exists (select from inbox.attempt a where a.digest = f.digest and a.outcome = 'sent' offset 0) then 'sent'
             when f.digest is not null then 'stopped' else 'unknown' end as state,
-       w.message_key as "key", exists (select from inbox.ledger m where m.digest = any ($2::text::uuid[]) offset 0)::text as "hasMessage"
+       coalesce(w.message_key, o.message_key) as "key", coalesce(w.inherits_key, o.inherits_key)::text as "inheritsKey",
+       exists (select from inbox.ledger m where m.digest = any ($2::text::uuid[]) offset 0)::text as "hasMessage"
   from (select) one
   left join lateral (select f.digest, f.position from inbox.effect f where f.digest = $1::text::uuid offset 0) f on true
-  left join lateral (select w.queue, w.slot, w.position, w.state, w.message_key from inbox.waiting w where w.position = f.position offset 0) w on true`;
+  left join lateral (select w.queue, w.slot, w.position, w.state, w.message_key, w.inherits_key from inbox.waiting w
+                      where w.position = f.position offset 0) w on true
+  left join lateral (select o.message_key, o.inherits_key from inbox.waiting o
+                      where o.position = any (array(select m.position from inbox.message m where m.digest = any ($2::text::uuid[])))
+                      limit 1) o on true`;
+
+/** The `request` of a timer whose run was cancelled too late for the outbox. */
+export const cancelledRequest = "cancelled";
+
+/** By primary key. */
+const latestSql = `
+select ${hexOf("t.digest")} as digest, case when t.request is distinct from '${cancelledRequest}' then t.suffix end as suffix
+  from inbox.timer t where t.digest = any ($1::text::uuid[]) and t.run_digest is not null`;
+
+/** Tells `messageSql` which runs this transaction handles. */
+const handlingSql = "select set_config('transactional_inbox.timer_runs', $1::text, true)";
+
+/** By primary keys. */
+const messageSql = `
+select m.position::text as position, m.handler_version as version, (m.processed_at is not null)::text as "isDone",
+       (strpos(current_setting('transactional_inbox.timer_runs', true), ${hexOf("m.digest")}) > 0)::text as "isOwn"
+  from inbox.ledger m where m.digest = any ($1::text::uuid[]) limit 1`;
+
+/** By primary key. A handler keeps its message's row locked. The update makes a handler with an older snapshot begin again. */
+const lockMessageSql = `
+update inbox.waiting w set attempts = w.attempts
+ where w.position = any (array(select o.position from inbox.waiting o where o.position = $1::text::bigint for update skip locked))
+returning 1`;
 
 /** By primary keys. */
 const suffixesSql = `
@@ -56,6 +84,10 @@ export interface TimerRecord {
   readonly suffix: string;
   /** A digest of the time and the body that the latest run was set to. */
   readonly request: string | undefined;
+  /** The suffix of the only run whose message may be handled. `undefined`: it is cancelled. */
+  readonly liveSuffix: string | undefined;
+  /** Whether the message has made a call for this timer, in any transaction. */
+  readonly hasCalled: boolean;
   /** What the message was told, if it has made a call for this timer in an earlier transaction. */
   readonly earlierAnswer: string | undefined;
 }
@@ -63,7 +95,9 @@ export interface TimerRecord {
 /** Where a run stands. `stopped`: it is cancelled, expired, discarded or in quarantine. */
 export interface RunState {
   readonly state: "unknown" | "waiting" | "sent" | "stopped";
+  /** Its key, for as long as it is stored as an effect or as a message. */
   readonly key: string | undefined;
+  readonly inheritsKey: boolean;
   /** Whether the inbox has a message with the run's id. That may outlast the effect. */
   readonly hasMessage: boolean;
 }
@@ -90,6 +124,8 @@ export async function lockTimer(
     wasSet: typeof row["run"] === "string",
     suffix: hasSuffix ? row["suffix"]! : "",
     request: row["request"] ?? undefined,
+    liveSuffix: row["request"] === cancelledRequest ? undefined : row["suffix"]!,
+    hasCalled: calledIn !== undefined,
     earlierAnswer: calledIn === transaction ? undefined : answer,
   };
 }
@@ -131,6 +167,7 @@ export async function readRun(tx: ChangeIn, digest: string, messages: readonly s
   return {
     state: row["state"] as RunState["state"],
     key: row["key"] ?? undefined,
+    inheritsKey: row["inheritsKey"] === "true",
     hasMessage: row["hasMessage"] === "true",
   };
 }
@@ -144,4 +181,29 @@ export async function runSuffixes(
     hexArray(digests),
   ]);
   return new Map(rows.map(({ digest, suffix }) => [digest, suffix]));
+}
+
+/** Reads the `liveSuffix` of timers by their digests, in the transaction that handles these `messages` of theirs. */
+export async function liveSuffixes(
+  tx: ChangeIn,
+  { timers, messages }: Record<"timers" | "messages", readonly string[]>,
+): Promise<ReadonlyMap<string, string | undefined>> {
+  const [{ rows }] = await Promise.all([
+    tx.query(inSchema(latestSql, tx.store.schema), [hexArray(timers)]),
+    tx.query(handlingSql, [messages.join()]),
+  ]);
+  return new Map((rows as readonly Row[]).map((row) => [row["digest"]!, row["suffix"] ?? undefined]));
+}
+
+/** Keeps the handler of a run's message from beginning until this transaction ends, and says whether that came in time. `undefined`: there is no message. */
+export async function holdBackMessage(
+  tx: ChangeIn,
+  messages: readonly string[],
+): Promise<CancelAnswer | undefined> {
+  const row = (await firstRow(tx, messageSql, [hexArray(messages)])) as Row | undefined;
+  if (row === undefined) return undefined;
+  // A superseded message has no version.
+  if (row["isDone"] === "true") return row["version"] === "" ? "cancelled" : "already-sent";
+  if (row["isOwn"] === "true") return "already-sent";
+  return (await firstRow(tx, lockMessageSql, [row["position"]])) ? "cancelled" : "may-have-been-sent";
 }

@@ -1,5 +1,6 @@
 // A message from its consumer's own outbox reads the current state, so it waits until no earlier message with its tenant and key is stored.
 // It never holds its key, because an earlier webhook may need a later one, and a payment must not wait for a reminder that fails.
+// A key that a timer has only inherited puts it behind other producers' messages, and gives it no order among those from the outbox.
 import { numberArray, textArray } from "../array.ts";
 import { queryByIndex, queryWithoutSort, type StoreCore } from "../connection.ts";
 
@@ -18,7 +19,8 @@ export const awaitsEarlier = "(w.due_at = w.put_off_until and not starts_with(w.
 export const longestWait = "interval '1 minute'";
 
 const ofKey = `select o.position, o.state, o.source, o.message_id from inbox.waiting o
-    where o.queue = own.name and o.message_key = w.message_key and not starts_with(o.queue, '>')`;
+    where o.queue = own.name and o.message_key = w.message_key and not starts_with(o.queue, '>')
+      and (starts_with(o.producer, '>') and (o.inherits_key or w.inherits_key)) is not true`;
 
 /**
  * The first message before the row `w` with its key, in each group of states. By `waiting_key`, `waiting_aside` and `waiting_line`.
@@ -36,13 +38,15 @@ select first.*
   (${ofKey} and o.holds_key and o.tenant >= w.tenant and (o.tenant, o.position) < (w.tenant, w.position) and ${condition}
     order by o.tenant, o.position limit 1)) first`;
 
-/** `$1`: the last message of each line. Each wait is twice as long as the last one. */
+/** It asks only for the last of the messages `$1` that wait for the same ones. Each wait is twice as long as the last one. */
 const blockedSql = `
-select w.position::text as last, e.position::text as earlier,
+select array_to_string(l.positions, ',') as line, e.position::text as earlier,
        (statement_timestamp() + least(${longestWait}, greatest(interval '100 ms', 2 * (w.put_off_until - w.last_failed_at))))::text as due
-  from inbox.waiting w
+  from (select max(t.position + 0) as last, array_agg(t.position) as positions from inbox.waiting t
+         where t.position = any ($1::text::bigint[]) group by t.tenant, t.message_key, t.inherits_key) l
+ cross join lateral (select w.* from inbox.waiting w where w.position = l.last offset 0) w
  cross join lateral (select min(e.position) as position from (${firstOfKey("o.position <> all ($2::text::bigint[])")}) e) e
- where w.position = any ($1::text::bigint[]) and e.position is not null`;
+ where e.position is not null`;
 
 /** By primary key. With this code, it does not count as failing, and no webhook waits for it. */
 const putOffSql = `
@@ -52,22 +56,18 @@ update inbox.waiting w
   from (select * from unnest($1::text::bigint[], $2::text::timestamptz[]) offset 0) as v (position, due)
  where w.position = any (array[v.position]) and w.state || '' in ('ready', 'scheduled')`;
 
-/**
- * Puts off each message of these lines that has an earlier one with its key, apart from those in `hand`. A line has the positions of
- * one key, in their order. Resolves with the positions that are put off.
- */
+/** Puts off each of the messages at these positions that has an earlier one with its key, apart from those in `hand`. Resolves with their positions. */
 export async function putOffBehindEarlier(
   store: StoreCore,
-  lines: readonly (readonly string[])[],
+  positions: readonly string[],
   hand: readonly string[],
 ): Promise<ReadonlySet<string>> {
-  const byLast = new Map(lines.map((line) => [line.at(-1)!, line]));
-  const values = [numberArray([...byLast.keys()]), numberArray(hand)];
-  const rows = await queryWithoutSort<Record<"last" | "earlier" | "due", string>>(store, blockedSql, values);
+  const values = [numberArray(positions), numberArray(hand)];
+  const rows = await queryWithoutSort<Record<"line" | "earlier" | "due", string>>(store, blockedSql, values);
   const blocked = new Map(
-    rows.flatMap(({ last, earlier, due }) =>
-      byLast
-        .get(last)!
+    rows.flatMap(({ line, earlier, due }) =>
+      line
+        .split(",")
         .flatMap((position) => (BigInt(position) > BigInt(earlier) ? [[position, due] as const] : [])),
     ),
   );

@@ -25,6 +25,8 @@ with gone as (
   returning f.digest
 ), attempts as (
   delete from inbox.attempt a where a.digest = any (array(select gone.digest from gone))
+), replacements as (
+  delete from inbox.replacement r where r.digest = any (array(select gone.digest from gone))
 ), keys as (
   delete from inbox.effect_key k where k.digest = any (array(select gone.digest from gone))
 )

@@ -15,7 +15,10 @@ export interface Requested {
 /** For more messages, one scan costs less than a search for each. */
 export const fewMessages = 50;
 
-/** An effect with an id of its own only has the time of its message. By primary keys, effect_requested and a scan of the bundles. */
+/** The times of the transactions that have given each effect a body. */
+const written = `(select f.digest, f.requested_at from inbox.effect f union all select r.digest, r.replaced_at from inbox.replacement r)`;
+
+/** An effect with an id of its own only has the time of its message. By primary keys, effect_requested, replacement_time and a scan of the bundles. */
 const requestedSql = (areFew: boolean): string => `
 with applied as (
   select m.processed_at as at, json_agg(${hexOf("m.digest")}) as messages, json_agg(distinct m.tenant) as tenants
@@ -23,11 +26,11 @@ with applied as (
 )
 select to_json(a.at) #>> '{}' as at, a.messages, a.tenants, coalesce(f.effects, '[]') as effects
   from applied a
-  left join (select f.requested_at as at, json_agg(${hexOf("f.digest")}) as effects from inbox.effect f
+  left join (select f.requested_at as at, json_agg(distinct ${hexOf("f.digest")}) as effects from ${written} f
               where f.requested_at ${areFew ? "= any (array(select at from applied))" : "in (select at from applied)"} group by 1) f on f.at = a.at
  where f.at is not null or a.at in (select b.requested_at from inbox.effect_bundle b)`;
 
-/** The effects that were requested together with messages. */
+/** The effects that were requested or replaced together with messages. */
 export async function requestedWith(
   connection: Connection,
   digests: readonly string[],
@@ -84,7 +87,7 @@ with kept as (
 select a.messages, a.tenants, f.effects
   from (select k.at, json_agg(${hexOf("k.digest")}) as messages, json_agg(distinct k.tenant) as tenants from kept k group by 1) a
   join (select date_trunc('minute', f.at) as at, json_agg(${hexOf("f.digest")}) as effects
-          from (select f.digest, f.requested_at as at from inbox.effect f
+          from (select f.digest, f.requested_at as at from ${written} f
                  where not exists (select from inbox.ledger m where m.processed_at = f.requested_at)
                 union all select h.digest, h.handled_at from inbox.inbox_history h
                  where h.consumer >= '>' and h.consumer < '?' and not exists (select from inbox.effect f where f.digest = h.digest)) f

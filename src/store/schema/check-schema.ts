@@ -15,7 +15,7 @@ export interface Versions {
 }
 
 /** Those of this release. `npm run schema` raises the second. */
-export const thisVersion: Versions = { version, schemaVersion: 92 };
+export const thisVersion: Versions = { version, schemaVersion: 93 };
 
 /**
  * Throws unless this release can work with the schema: `schema-missing`, `schema-outdated` if it must be migrated, and

@@ -34,6 +34,7 @@ export const tablesByVersion = (): Readonly<Record<number, readonly string[]>> =
   82: ["result_route"],
   90: ["timer"],
   91: ["schedule"],
+  93: ["replacement"],
 });
 
 /** Returns the tables of a schema at this version. */

@@ -82,7 +82,8 @@ begin
                   case when a.grantee = 0 then 'public' else a.grantee::regrole::text end)
       from pg_class c join pg_class w on w.relnamespace = c.relnamespace and (c.relname, w.relname) in (('breaker', 'worker'), ('route_tally', 'tally'), ('inbox_history', 'waiting'), ('stretch', 'ledger_stretch'), ('stretch', 'effect'),
            ('producer_slots', 'effect'), ('producer_slots', 'slot'), ('unsorted_queue', 'effect'), ('unsorted_queue', 'slot'), ('confirmation', 'decision'), ('confirmation', 'waiting'),
-           ('route_identity', 'message'), ('route_identity', 'declared_route'), ('result_route', 'effect'), ('result_route', 'waiting'), ('schedule', 'waiting'), ('timer', 'waiting'), ('timer', 'effect')),
+           ('route_identity', 'message'), ('route_identity', 'declared_route'), ('result_route', 'effect'), ('result_route', 'waiting'), ('schedule', 'waiting'), ('timer', 'waiting'), ('timer', 'effect'),
+           ('replacement', 'effect'), ('replacement', 'waiting')),
            aclexplode(w.relacl) a
      where c.relnamespace = '${schema}'::regnamespace and not noted -> 'known' @> to_jsonb(c.oid)
        and a.grantee <> c.relowner and a.privilege_type in ('SELECT', 'INSERT', 'UPDATE', 'DELETE')

@@ -217,6 +217,8 @@ create table inbox.waiting (
   refused_with       smallint,
   -- When a message began to fail. It is null after the first failure, because last_failed_at has that time.
   first_failed_at    timestamptz,
+  -- True for a timer, as an effect or as a message, that has its key only from the message that has set it. It never holds that key.
+  inherits_key       boolean,
   constraint waiting_pkey primary key (position),
   constraint waiting_state check (state in ('ready', 'scheduled', 'behind', 'quarantined', 'discarded')),
   constraint waiting_due check ((state = 'scheduled') = (due_at is not null))
@@ -528,13 +530,21 @@ create table inbox.timer (
   -- The effect of its latest run, whose id ends with suffix. Null: setTimer has never set it.
   run_digest  uuid,
   suffix      text collate "C" not null default '',
-  -- A digest of the time and the body that this run was set to.
+  -- A digest of the time and the body that this run was set to. Or cancelled: its message must not run.
   request     text collate "C",
   -- For the last 1,000 calls in handlers, newest first: a digest of the message, and the call's transaction and answer.
   causes      uuid[] not null default '{}',
   calls       text[] not null default '{}',
   constraint timer_pkey primary key (digest)
 );
+
+-- One row for each transaction that has given an effect another body. An erasure finds the effect by this time, as by requested_at.
+create table inbox.replacement (
+  digest       uuid not null,
+  replaced_at  timestamptz not null default now(),
+  constraint replacement_pkey primary key (digest, replaced_at)
+);
+create index replacement_time on inbox.replacement (replaced_at);
 
 -- The effects of one transaction for one destination, stored as a single row. The relay unpacks it into effect and waiting. This
 -- is what makes an effect cheap for the handler that requests it.

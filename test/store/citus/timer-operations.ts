@@ -1,7 +1,15 @@
 import { randomUUID } from "node:crypto";
 import { createLog } from "../../../src/observe/log.ts";
 import { outboxCalls } from "../../../src/outbox/outbox-calls.ts";
+import type { ChangeIn } from "../../../src/store/effects/cancel.ts";
+import { holdBackMessage, liveSuffixes } from "../../../src/store/effects/timers.ts";
+import { inSchema } from "../../../src/store/in-schema.ts";
+import { accept } from "../../../src/store/queue/accept.ts";
 import type { Operations } from "./message-operations.ts";
+
+const removeSql = `
+with gone as (delete from inbox.message m where m.digest = $1::text::uuid returning m.position)
+delete from inbox.waiting w where w.position = any (array(select gone.position from gone))`;
 
 /** Timers. They stay in the table, so that the cleanup has rows to look at. */
 export const timerOperations: Operations = {
@@ -28,6 +36,27 @@ export const timerOperations: Operations = {
     await set();
     const first = await cancel();
     await set();
-    return [first, await cancel()];
+    // A run that has become a message.
+    const digest = randomUUID().replaceAll("-", "");
+    const identity = { digest, tenant: "", producer: ">timers@clinic", id: "visit/18" };
+    const content = {
+      key: "visit",
+      type: undefined,
+      time: undefined,
+      sentAt: undefined,
+      headers: {},
+      payload: null,
+    };
+    const fingerprint = { mode: "b", digest: "" } as const;
+    await accept(store, { consumer: "clinic", handlerVersion: "1" }, 1_000, [
+      { ...identity, ...content, fingerprint },
+    ]);
+    const held = await inTransaction(async (tx) => {
+      const within: ChangeIn = { store, query: (text, values) => tx.query(text, [...values]) };
+      await liveSuffixes(within, { timers: [digest], messages: [] });
+      return holdBackMessage(within, [digest]);
+    });
+    await inTransaction((tx) => tx.query(inSchema(removeSql, store.schema), [digest]));
+    return [first, await cancel(), held];
   },
 };

@@ -31,6 +31,7 @@ const fillers: Readonly<Record<string, readonly string[]>> = {
   effect: [
     `insert into effect (digest, position, fingerprint) select ${digest}, ${position} + size, '' from numbers`,
   ],
+  replacement: [`insert into replacement select ${digest}, '2001-01-01' from numbers`],
   timer: [`insert into timer (digest, run_digest) select ${digest}, ${digest} from numbers`],
   effect_key: [`insert into effect_key select ${digest}, ${digest}, ${digest}, false from numbers`],
   effect_bundle: [

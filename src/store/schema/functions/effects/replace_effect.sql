@@ -44,14 +44,18 @@ begin
   if effect.state = 'quarantined' then
     perform inbox.close_entry(effect.position, 'retry', 'The effect was replaced.');
   end if;
+  insert into inbox.replacement (digest) values (identity) on conflict do nothing;
+  if new_key is not null then
+    effect.inherits_key := null;
+  end if;
   now_at := clock_timestamp();
   due := now_at + coalesce(abs(delay), 0) * interval '1 millisecond';
   expires := now_at + lifetime * interval '1 millisecond';
   new_time := coalesce(new_time, inbox.iso_time(due));
   -- Scheduled even without a delay: the marks of its slot may have passed its position.
   update inbox.waiting w
-     set state = 'scheduled', due_at = due, expires_at = expires, attempts = 0,
-         holds_key = w.message_key is not null and (delay < 0) is not true, deferrals = 0, last_failed_at = null,
+     set state = 'scheduled', due_at = due, expires_at = expires, attempts = 0, inherits_key = effect.inherits_key,
+         holds_key = w.message_key is not null and (delay < 0 or effect.inherits_key) is not true, deferrals = 0, last_failed_at = null,
          last_code = null, last_error = null, message_type = new_type, message_time = new_time,
          headers = new_headers, payload = new_payload, payload_key_id = new_key_id,
          fingerprint = new_fingerprint, replaced_for = effect.replaced_for

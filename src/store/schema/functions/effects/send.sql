@@ -16,6 +16,8 @@ declare
   added uuid[];
   conflict uuid;
   firsts jsonb;
+  -- The effects that inherit their keys. They come as a setting, because the previous release calls this with the same arguments.
+  heirs constant uuid[] := nullif(current_setting('transactional_inbox.inherited_keys', true), '');
 begin
   if proof <> transaction_timestamp()::text then
     raise exception 'Two statements ran in two transactions.' using errcode = '25P01';
@@ -35,13 +37,14 @@ begin
       from (select distinct * from unnest(queues, producers)) as e (queue, producer);
     insert into inbox.waiting
       (position, queue, slot, state, holds_key, due_at, expires_at, digest, tenant, producer, message_id, message_key,
-       message_type, message_time, headers, payload, payload_key_id)
+       message_type, message_time, headers, payload, payload_key_id, inherits_key)
     select inbox.position_in(blocks, e.n), e.queue, (firsts -> (e.queue || chr(1) || e.producer))::smallint + inbox.slot_of(e.key, e.digest),
-           case when e.delay is null then 'ready' else 'scheduled' end, e.delay is not null and e.delay >= 0 and e.key is not null,
+           case when e.delay is null then 'ready' else 'scheduled' end,
+           e.delay is not null and e.delay >= 0 and e.key is not null and e.digest not in (select unnest(heirs)),
            requested_at + abs(e.delay) * interval '1 millisecond', requested_at + e.lifetime * interval '1 millisecond',
            e.digest, e.tenant, e.producer, e.id, e.key, e.type,
            coalesce(e.time, inbox.iso_time(requested_at + coalesce(abs(e.delay), 0) * interval '1 millisecond')),
-           e.headers, e.payload, e.key_id
+           e.headers, e.payload, e.key_id, case when e.digest in (select unnest(heirs)) then true end
       from unnest(queues, digests, tenants, producers, ids, keys, types, times, header_texts, payloads, key_ids, delays,
                   lifetimes) with ordinality
         as e (queue, digest, tenant, producer, id, key, type, time, headers, payload, key_id, delay, lifetime, n)

@@ -105,7 +105,7 @@ begin
                      from unnest(states, delays, positions, outcomes) with ordinality as d (state, delay, position, outcome, n) order by d.n);
       with kept as (
         update inbox.waiting w
-           set state = v.state, due_at = v.due_at, holds_key = v.holds and w.message_key is not null,
+           set state = v.state, due_at = v.due_at, holds_key = v.holds and w.message_key is not null and w.inherits_key is not true,
                put_off_until = case when v.outcome is null then v.due_at end,
                attempts = w.attempts + (v.outcome is not null and v.counts)::int,
                deferrals = case when v.outcome is null then w.deferrals when v.counts then 0 else w.deferrals + 1 end,

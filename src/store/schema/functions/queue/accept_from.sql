@@ -7,6 +7,7 @@ create or replace function inbox.accept_from(
 returns text
 language plpgsql
 set lock_timeout = 0
+set enable_seqscan = off
 as $$
 declare
   mark bigint := pg_catalog.pg_sequence_last_value('inbox.horizon_mark'::regclass);
@@ -15,6 +16,7 @@ declare
   aside uuid[];
   added uuid[];
   blocks bigint[];
+  heirs bigint[];
 begin
   perform pg_catalog.set_config('lock_timeout', lock_timeout_ms::text, true);
   -- The order of these steps is that of claim, for the same reasons.
@@ -56,6 +58,18 @@ begin
              with ordinality
         as c (digest, tenant, producer, id, fingerprint, mode, key, type, time, headers, payload, key_id, source, n)
      where cardinality(added) = cardinality(digests) or c.digest = any (added);
+    if starts_with(producers[1], '>') then
+      -- These come from the consumer's own outbox, where their effects still wait. Each producer is a queue, "@" and a name.
+      heirs := array(
+        select inbox.position_in(blocks, c.n)
+          from unnest(tenants, producers, ids, keys) with ordinality as c (tenant, producer, id, key, n)
+         cross join generate_series(1, length(c.producer)) as sign
+         cross join lateral (select f.position from inbox.effect f
+                              where f.digest = inbox.digest_of(left(c.producer, sign - 1), c.tenant, substr(c.producer, sign + 1), c.id)
+                                and substr(c.producer, sign, 1) = '@' offset 0) f
+         where c.key is not null and (select e.inherits_key from inbox.waiting e where e.position = f.position));
+      update inbox.waiting w set inherits_key = true where w.position = any (array(select unnest(heirs)));
+    end if;
     if cardinality(added) = cardinality(digests) then
       return null;
     end if;

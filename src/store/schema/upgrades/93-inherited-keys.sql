@@ -1,0 +1,1 @@
+alter table inbox.waiting add column if not exists inherits_key boolean;
