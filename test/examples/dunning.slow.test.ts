@@ -76,7 +76,7 @@ async function runGuide(t: TestContext, program: string, steps: string, result: 
     const kit = await createTestKit({
       url: ${JSON.stringify(await testUrl())},
       prepare: (db) => db.query(\`
-        create table invoice (id text, paid boolean, fee integer);
+        create table invoice (id text, paid boolean, fee integer, failed_at timestamptz);
         create table unpaid (day date primary key, count integer);
         insert into invoice values ('in_1', false, null)\`),
     });
