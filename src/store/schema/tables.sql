@@ -464,7 +464,7 @@ create table inbox.route_identity (
 -- One row for each route with a schedule. The transaction that stores ticks in waiting also moves next_at past them, so a tick is
 -- stored once, whatever happens to its id.
 create table inbox.schedule (
-  -- The first names of the consumer, without a version, and of the route. They outlast a rename.
+  -- The first names of the consumer and of the route. They outlast a rename.
   consumer     text collate "C" not null,
   name         text collate "C" not null,
   -- What a process has last declared: the name of the route, and its option.
