@@ -94,9 +94,9 @@ test("the help of every command fits a terminal of 80 columns, with what all hav
   }
 });
 
-test("inbox --help lists each of its 21 commands under a heading that says what it is for", async () => {
+test("inbox --help lists each of its 22 commands under a heading that says what it is for", async () => {
   const { stdout } = await runHere(["--help"], { env: {} });
-  assert.equal(new Set(listedCommands(stdout)).size, 21);
+  assert.equal(new Set(listedCommands(stdout)).size, 22);
   assert.match(stdout, /^Set up and run:\n {2}migrate /m);
   assert.doesNotMatch(stdout, /^Commands:/m);
 });
