@@ -2,7 +2,9 @@
 import { hash } from "node:crypto";
 import type { StoreCore } from "../store/connection.ts";
 import { runSuffixes, type TimerRecord } from "../store/effects/timers.ts";
-import type { Identity } from "../message/message.ts";
+import type { Identity, Message } from "../message/message.ts";
+import { timerHeader } from "../message/timer-header.ts";
+import { isFromOutbox } from "../store/queue/earlier-messages.ts";
 import { effectDigest } from "./effect-id.ts";
 
 /** Leaves room for a suffix within the limit of an id. */
@@ -12,6 +14,18 @@ const runEnding = /#run-[0-9a-f]{16}$/;
 
 /** The suffix in the id of a run. It is empty for the first run. */
 export const suffixOf = (id: string): string => runEnding.exec(id)?.[0] ?? "";
+
+/** Returns the digest of the timer whose run a message is, if any. Any message can have the header, so it counts only if it fits the message's identity. */
+export function timerOf(message: Identity & Pick<Message, "headers">): string | undefined {
+  const digest = isFromOutbox(message) ? message.headers[timerHeader] : undefined;
+  if (digest === undefined) return undefined;
+  const { tenant, producer } = message;
+  const id = message.id.replace(runEnding, "");
+  // The producer is `>destination@producer`, and a name may itself contain `@`.
+  const fitsAt = ({ index }: RegExpExecArray): boolean =>
+    effectDigest(producer.slice(1, index), { tenant, producer: producer.slice(index + 1), id }) === digest;
+  return producer.matchAll(/@/g).some(fitsAt) ? digest : undefined;
+}
 
 /** The suffix of a timer's next run. Calls that overlap in one transaction get the same suffix, and so cannot make two runs. */
 export const nextSuffix = ({ suffix, transaction }: TimerRecord): string =>

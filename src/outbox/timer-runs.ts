@@ -35,7 +35,7 @@ export interface TimerCaller {
   readonly consumer: string;
   /** A digest of the message whose handler makes the call. It is the same for each version and correction of the consumer. */
   readonly cause?: string | undefined;
-  /** A correction may move, cancel or replace what its original has set for the same message. */
+  /** A correction may move, cancel or replace what its original has set for the same message, unless another call has come since. */
   readonly isCorrection?: boolean | undefined;
   /** Set if that message is a run of a timer: the timer's digest, and the run's suffix. */
   readonly run?: { readonly timer: string; readonly suffix: string } | undefined;
@@ -59,14 +59,17 @@ function messagesOf(run: EffectAddress, consumer: string): readonly string[] {
 const isOvertaken = (record: TimerRecord, { run }: TimerCaller): boolean =>
   run?.timer === record.digest && record.wasSet && !record.hasCalled && record.liveSuffix !== run.suffix;
 
+/** Whether the caller's message has had its turn. A correction gets another, unless that would undo a later call. */
+const hasHadTurn = (record: TimerRecord, { isCorrection }: TimerCaller): boolean =>
+  record.earlierAnswer !== undefined && !(isCorrection === true && record.isLastCaller);
+
 /** Makes a timer run at its time. Resolves with false if the call repeats an earlier one, and so has changed nothing. */
 export async function setTimer(tx: ChangeIn, timer: Timer, caller: TimerCaller): Promise<boolean> {
-  const { consumer, cause, isCorrection } = caller;
+  const { consumer, cause } = caller;
   // A plain `send` takes no lock, so it may request the same id between the look and the request. The next round finds that effect.
   for (let round = 0; round < 3; round++) {
     const record = await lockTimer(tx, timer.digest, cause);
-    if (isOvertaken(record, caller) || (record.earlierAnswer !== undefined && isCorrection !== true))
-      return false;
+    if (isOvertaken(record, caller) || hasHadTurn(record, caller)) return false;
     const isRepeat = cause === undefined && record.request === timer.request;
     const placed = await placeRun(tx, timer, { record, consumer, isRepeat });
     if (placed === "repeated") return false;
@@ -132,11 +135,10 @@ const onLatestRun =
     change: RunChange<Effect, Answer>,
   ) =>
   async (tx: ChangeIn, timer: Effect): Promise<Answer | "already-sent"> => {
-    const { cause, isCorrection } = caller;
+    const { cause } = caller;
     const record = await lockTimer(tx, timer.digest, cause);
     // The message's `setTimer` would not be repeated, and neither would that of a later message. So this call would lose the timer.
-    if (record.wasSet && record.earlierAnswer !== undefined && isCorrection !== true)
-      return record.earlierAnswer as Answer;
+    if (record.wasSet && hasHadTurn(record, caller)) return record.earlierAnswer as Answer;
     if (isOvertaken(record, caller)) return "already-sent";
     const latest = runOf(timer, record.suffix);
     const { answer, changed } = await change(tx, latest, record);

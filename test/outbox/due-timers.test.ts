@@ -157,3 +157,32 @@ test("without a ledger, another payload under a known id moves the timer", async
   for (const json of [1, 3, 1]) await it.kit.deliver(it.consumer.route("visits"), { id: "17", json });
   assert.deepEqual(await it.pass("4h"), [3]);
 });
+
+for (const by of ["message", "page"])
+  for (const call of ["setTimer", "replace", "cancel"] as const)
+    test(`${call} in a correction leaves a timer that a ${by} has moved since`, async (t) => {
+      const { apply, timer, pass, use, deliver, steps, commit, consumer } = await clinic(t);
+      await apply(({ outbox }) => outbox.setTimer(timer(5)));
+      if (by === "message") await apply(({ outbox }) => outbox.setTimer(timer(9)));
+      else await commit((tx) => consumer.outbox.setTimer(tx, timer(9)));
+      steps.set("1", ({ outbox }) => (call === "cancel" ? outbox.cancel(target) : outbox[call](timer(3))));
+      assert.equal((await deliver(await use({ name: "clinic#hours" }), "1")).outcome, "applied");
+      assert.deepEqual([await pass("8h"), await pass("2h")], [[], [9]]);
+    });
+
+test("a message that only has the header of a timer's run is not superseded", async (t) => {
+  const { apply, timer, pass, hooks, consumer, ran } = await clinic(t);
+  await apply(({ outbox }) => outbox.setTimer(timer(1)));
+  await pass("2h");
+  const { headers, producer } = ran[0]!;
+  await apply(({ outbox }) => outbox.setTimer(timer(9)));
+  // A handler of 0.13.0 passes on the header with the others.
+  await consumer.route("remind").accept({ producer, id: "passed on", headers, json: "passed on" });
+  await consumer.route("remind").accept({ producer: ">x", id: target.id, headers, json: "foreign" });
+  assert.deepEqual((await pass("1h")).toSorted(), ["foreign", "passed on"]);
+  hooks.onReminder = ({ outbox }, message) =>
+    message.json() === 9
+      ? void outbox.send({ ...timer(1), id: "next", headers: { ...message.headers } })
+      : undefined;
+  assert.deepEqual(await pass("11h"), [9, 1]);
+});

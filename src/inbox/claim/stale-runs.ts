@@ -1,6 +1,5 @@
 // The run of a timer may wait for the very message that moves or cancels the timer. So this check comes after the wait for the key.
-import { timerOf } from "../../message/timer-header.ts";
-import { suffixOf } from "../../outbox/timer-id.ts";
+import { suffixOf, timerOf } from "../../outbox/timer-id.ts";
 import { liveSuffixes } from "../../store/effects/timers.ts";
 import { InboxStatement } from "../../store/transaction/own-role.ts";
 import type { Claim } from "../attempt/attempt-progress.ts";

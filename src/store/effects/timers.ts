@@ -12,7 +12,7 @@ import type { CancelAnswer, ChangeIn } from "./cancel.ts";
 const lockSql = `
 insert into inbox.timer (digest) values ($1::text::uuid) on conflict (digest) do update set used_at = excluded.used_at
 returning extract(epoch from used_at - to_timestamp(0))::text as "transaction", run_digest::text as run, suffix, request,
-          calls[array_position(causes, $2::text::uuid)] as "call"`;
+          calls[array_position(causes, $2::text::uuid)] as "call", (causes[1] = $2::text::uuid)::text as "isLastCause"`;
 
 /** By primary key. It is a statement of its own, so that it sees what the lock has waited for. */
 const isKeptSql = `
@@ -90,6 +90,8 @@ export interface TimerRecord {
   readonly hasCalled: boolean;
   /** What the message was told, if it has made a call for this timer in an earlier transaction. */
   readonly earlierAnswer: string | undefined;
+  /** Whether the latest call for this timer is the message's. */
+  readonly isLastCaller: boolean;
 }
 
 /** Where a run stands. `stopped`: it is cancelled, expired, discarded or in quarantine. */
@@ -117,7 +119,7 @@ export async function lockTimer(
   const hasSuffix =
     row["suffix"] !== "" && (await firstRow(tx, isKeptSql, [row["run"]]))["isKept"] === "true";
   const transaction = row["transaction"]!;
-  const [calledIn, answer] = row["call"]?.split(" ") ?? [];
+  const [calledIn, answer, requestThen] = row["call"]?.split(" ") ?? [];
   return {
     digest,
     transaction,
@@ -127,6 +129,8 @@ export async function lockTimer(
     liveSuffix: row["request"] === cancelledRequest ? undefined : row["suffix"]!,
     hasCalled: calledIn !== undefined,
     earlierAnswer: calledIn === transaction ? undefined : answer,
+    // A call outside a handler has no cause, and shows only in the request.
+    isLastCaller: row["isLastCause"] === "true" && requestThen === (row["request"] ?? ""),
   };
 }
 
@@ -152,7 +156,7 @@ export async function noteCall(
     run?.suffix,
     run?.request,
     cause,
-    `${timer.transaction} ${answer}`,
+    `${timer.transaction} ${answer} ${(run ?? timer).request ?? ""}`,
   ];
   await firstRow(
     tx,
