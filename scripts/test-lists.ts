@@ -73,6 +73,8 @@ export const eachPush: Readonly<Record<"guards" | "wider", readonly string[]>> =
     "consumer/failure-routes.",
     "examples/dunning.",
     "examples/marketplace.",
+    // Sentry and OpenTelemetry.
+    "telemetry/tracers.",
     // Each form of the console, in Chromium.
     "console/forms.",
     // The second Kafka client, and the usual setup of each other broker.

@@ -433,6 +433,7 @@ const sharedState: Readonly<Record<string, string>> = {
   "store/statement: textPlaces": "a cache of the places where statements are built",
   "testing/databases: own": "one test server for each process",
   "util/io-batch: batch": "all sockets share one event loop",
+  "store/drivers/tracers: depth": "tracing is suppressed only while a call of a driver is on the stack",
   "util/next-beat: phases": "consumers that share a pool must not all poll at one moment",
 };
 

@@ -20,7 +20,7 @@ import { receive } from "./receive.ts";
 import { showValue } from "../../util/show-value.ts";
 import { NativeQuery } from "../../orm/orm-kind.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
-import { markAsDeclared } from "../../store/effects/relatives.ts";
+import { markAsDeclared } from "../../store/effects/mark-as-declared.ts";
 import type { QueryResult, Statement } from "../../store/statement.ts";
 import { sqlStatements } from "../../util/sql-text/lexer.ts";
 import { controlIn } from "../../util/sql-text/transaction-control.ts";

@@ -10,6 +10,7 @@ import {
   type SpanOptions,
 } from "@opentelemetry/api";
 import type { BatchHandler, Handler, HandlerContext, MessageHandler } from "../../inbox/handler.ts";
+import { keepContextForReturned } from "../../inbox/handlers/returned-context.ts";
 import type { Message } from "../../message/message.ts";
 import { scheduleOf } from "../../message/tick.ts";
 import { systemOf } from "../../observe/messaging-system.ts";
@@ -151,17 +152,21 @@ function batchSpan(messages: readonly Message[]): SpanOptions {
   return { kind: SpanKind.CONSUMER, attributes, links: messages.flatMap(linksOf) };
 }
 
-const withTrace = (given: HandlerContext): HandlerContext => ({
-  ...given,
-  outbox: {
-    send: (effect) => given.outbox.send({ ...effect, headers: { ...traceHeaders(), ...effect.headers } }),
-    setTimer: (timer) =>
-      given.outbox.setTimer({ ...timer, headers: { ...traceHeaders(), ...timer.headers } }),
-    cancel: (effect) => given.outbox.cancel(effect),
-    replace: (effect) =>
-      given.outbox.replace({ ...effect, headers: { ...traceHeaders(), ...effect.headers } }),
-  },
-});
+/** Gives the current span to the statements that the handler returns, and to its effects. */
+function withTrace(given: HandlerContext): HandlerContext {
+  keepContextForReturned(given.tx);
+  return {
+    ...given,
+    outbox: {
+      send: (effect) => given.outbox.send({ ...effect, headers: { ...traceHeaders(), ...effect.headers } }),
+      setTimer: (timer) =>
+        given.outbox.setTimer({ ...timer, headers: { ...traceHeaders(), ...timer.headers } }),
+      cancel: (effect) => given.outbox.cancel(effect),
+      replace: (effect) =>
+        given.outbox.replace({ ...effect, headers: { ...traceHeaders(), ...effect.headers } }),
+    },
+  };
+}
 
 function inSpan<T>(name: string, options: SpanOptions, parent: Context, work: () => T): T {
   const span = trace.getTracer("transactional-inbox").startSpan(name, options, parent);

@@ -1,3 +1,4 @@
+import type { AsyncResource } from "node:async_hooks";
 import { InboxError } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { HandlerFormat, QueryResult } from "../statement.ts";
@@ -8,6 +9,8 @@ export interface PendingStatement {
   readonly text: string;
   readonly values: readonly unknown[] | undefined;
   readonly format: HandlerFormat | undefined;
+  /** With `pg`: the async context in which the application has requested it. The inbox's own statements have none. */
+  readonly caller?: AsyncResource | undefined;
   resolve(result: QueryResult<never>): void;
   reject(error: unknown): void;
 }

@@ -30,6 +30,7 @@ import { postgresJsBeside } from "./postgres-js-beside.ts";
 import { surviveLossWhileConnecting } from "./postgres-js-connecting.ts";
 import { openConnections, type OpenConnections } from "./postgres-js-open.ts";
 import { reserveSurely } from "./postgres-js-reserve.ts";
+import { untraced, untracedQuery } from "./tracers.ts";
 import { transactionWatch } from "./transaction-watch.ts";
 
 /**
@@ -69,8 +70,8 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
     ...(sql.listen && {
       // After a reconnect it listens again, without telling us.
       async listen(channel, onNotification) {
-        const { unlisten } = await sql.listen!(channel, onNotification);
-        return () => void unlisten().catch(() => undefined);
+        const { unlisten } = await untraced(() => sql.listen!(channel, onNotification));
+        return () => void untraced(unlisten).catch(() => undefined);
       },
     }),
     async loadBeside() {
@@ -81,7 +82,7 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
       const held = await connectInTime(
         async () => {
           if (!isVersion4(sql) && open.size() === 0) await openOne(sql, open);
-          return capture(await reserve(), {
+          return capture(await untraced(reserve), {
             open,
             seen,
             oneByOne: sql.options.prepare === false || performance.now() < carefulUntil,
@@ -137,7 +138,7 @@ async function openOne(sql: PostgresJsLike, open: OpenConnections): Promise<void
   for (let attempt = 0; ; attempt++) {
     let wasSent = false;
     try {
-      await sql.unsafe("select 1", [], {
+      const query = sql.unsafe("select 1", [], {
         onexecute(connection: PostgresJsConnection) {
           wasSent = true;
           const isKnown = open.isWatched(connection);
@@ -146,6 +147,7 @@ async function openOne(sql: PostgresJsLike, open: OpenConnections): Promise<void
           return isKnown;
         },
       });
+      await untracedQuery(query);
       return;
     } catch (error) {
       // A connection that ended while a statement ran reports the server's last error again when it reconnects.
@@ -235,9 +237,9 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
     },
     onLost,
   );
-  const probed = Promise.resolve(probe).then(async (answer) => {
+  const probed = Promise.resolve(untracedQuery(probe)).then(async (answer) => {
     if (backend !== undefined || seen.isPooled || raw === null) return answer;
-    const [reader] = (await handle.unsafe(pidSql)) as { pid?: string }[];
+    const [reader] = (await untracedQuery(handle.unsafe(pidSql))) as { pid?: string }[];
     seen.isPooled ||= Number(reader?.pid) !== answer.state?.pid;
     return answer;
   });
@@ -335,7 +337,10 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
     const { text, format } = statement;
     if (format !== undefined && statement.values?.includes(undefined) === true) options.onUndefined();
     try {
-      const answer = await queryOn(handle, statement, seen.isPooled);
+      const query = queryOn(handle, statement, seen.isPooled);
+      // A native query is the copy of one that a tracer has seen already.
+      const isNative = statement.values?.[0] instanceof NativeQuery;
+      const answer = await (format === undefined || isNative ? untracedQuery(query) : query);
       // Version 4 may report an error only after the answer to the COMMIT behind it.
       if (isBehindOthers(statement)) await nextTurn();
       const result = asResult<never>(answer, format === undefined);
@@ -350,7 +355,7 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
         rows,
         rowCount,
         command,
-        ...(statement.values?.[0] instanceof NativeQuery && { native: answer }),
+        ...(isNative && { native: answer }),
       });
     } catch (error) {
       if (!unanswered.has(statement)) return;

@@ -2,7 +2,6 @@ import { hexArray, textArray } from "../array.ts";
 import { inSchema } from "../in-schema.ts";
 import type { LaneTransaction } from "../transaction/lane-transaction.ts";
 import { InboxStatement } from "../transaction/own-role.ts";
-import type { Statement } from "../statement.ts";
 
 type Handling = Pick<LaneTransaction, "query">;
 
@@ -37,9 +36,6 @@ export async function lockAmongVersions(
   ]);
   return rows.map(({ consumer }) => consumer);
 }
-
-/** Marks the effects that the transaction stores from now on. The default of the column `is_declared` reads this setting. */
-export const markAsDeclared: Statement = { text: "set local transactional_inbox.declared_effects = true" };
 
 /** Which of these effects have been requested, and whether by a declared consumer. */
 export async function requestedOf(

@@ -5,6 +5,7 @@ import type { DriverConnection } from "../drivers/driver.ts";
 import { sessionColumn, sessionIn, signalSession, type SessionProof } from "../drivers/server-activity.ts";
 import { bundleStatement } from "../effects/bundle.ts";
 import type { AskedEffect, NewEffect } from "../effects/effect.ts";
+import { markAsDeclared } from "../effects/mark-as-declared.ts";
 import { noteCommitted, noteRequests } from "../effects/requests.ts";
 import { conflictIn, sendStatement } from "../effects/send.ts";
 import { inSchema } from "../in-schema.ts";
@@ -463,6 +464,8 @@ export function laneTransaction(
     bundleEffects: sealer.seals ? undefined : (effects) => request(bundleStatement(schema, effects), effects),
     query(statement) {
       if (statement instanceof InboxStatement) return sendBehind(statement);
+      // It is the inbox's own too, but any role may run it.
+      if (statement === markAsDeclared) return send(statement);
       const { text, values, rowMode, types } = statement;
       return connection.query(text, values, {
         rowMode,

@@ -184,13 +184,13 @@ test("the connection beside the pool gets the role that the pool's listener sets
 test("a tracer that wraps query sees each statement of a handler in the handler's context, with its end and its error", async (t) => {
   const trace = new AsyncLocalStorage<string>();
   const spans: string[] = [];
-  type Query = { text?: string; callback?: (error: { code?: string } | null, result: unknown) => void };
+  type Callback = (error: { code?: string } | null, result: unknown) => void;
   class Traced extends pg.Client {
     override query(...args: unknown[]): never {
-      const { text, callback } = args[0] as Query;
+      const [{ text }, callback] = args as [{ text?: string }, Callback | undefined];
       const parent = trace.getStore();
       if (callback !== undefined && text?.startsWith("select 1 /") === true)
-        (args[0] as Query).callback = (error, result) => {
+        args[1] = (...[error, result]: Parameters<Callback>) => {
           spans.push(`${parent}: ${text}: ${error?.code ?? "ok"}`);
           callback(error, result);
         };

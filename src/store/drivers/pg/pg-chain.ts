@@ -10,6 +10,7 @@ import {
   type Wire,
   type OnLost,
 } from "../pending.ts";
+import { tracedAsCaller } from "../tracers.ts";
 import { transactionWatch } from "../transaction-watch.ts";
 
 /**
@@ -53,7 +54,9 @@ export function pgChain(client: PgClientLike, lost: OnLost, mayName: boolean): W
         const { text, values, format } = statement;
         const name = mayName ? format?.name : undefined;
         const query = { text, name, rowMode: format?.rowMode, types: format ? format.types : ownTypes };
-        const answer = await unseen(() => client.query(query, values as unknown[] | undefined));
+        const answer = await tracedAsCaller(statement, () =>
+          unseen(() => client.query(query, values as unknown[] | undefined)),
+        );
         const resultOf = ({ rows, rowCount, command, fields }: PgOneResult): QueryResult<never> => ({
           rows: rows as never[],
           rowCount,

@@ -1,8 +1,8 @@
 import { ignore } from "../../../errors.ts";
-import { unwatched } from "../../../util/unwatched.ts";
 import type { RowFormat } from "../../statement.ts";
 import type { DatabaseName } from "../driver.ts";
 import { greeting, pidSql } from "../pending.ts";
+import { untraced } from "../tracers.ts";
 import { KeptStatements } from "./pg-kept-statements.ts";
 import { MessageWriter } from "./pg-messages.ts";
 
@@ -96,11 +96,11 @@ export interface PgFlightParts {
   /** The parser the user chose for a column's type. */
   readonly parserOf: (typeId: number) => (text: string) => unknown;
   /** Gives pg an object that receives the answers up to the next ReadyForQuery. */
-  readonly submit: (receiver: object) => void;
+  readonly submit: (receiver: object, callback: (error: unknown) => void) => void;
   /** Whether pg has no query under way. */
   readonly isIdle: () => boolean;
-  /** Whether someone has wrapped the client's `query`, as OpenTelemetry, Sentry and Datadog do. */
-  readonly isTraced: () => boolean;
+  /** Whether a tracer has read a statement that was given to this client's `query`. */
+  isTraced: boolean;
   /** The prototype that a receiver needs for a client with `pipeline: true`; otherwise null. */
   readonly receiverPrototype: object | null;
 }
@@ -117,7 +117,7 @@ function flightParts(client: PgClientLike): PgFlightParts | null {
     constructor: unknown;
     pipeline?: boolean;
     getTypeParser?(typeId: number, format: "text"): (text: string) => unknown;
-    query(receiver: object): void;
+    query(receiver: object, callback: (error: unknown) => void): void;
   };
   const protocol = inner.connection;
   if (typeof protocol?.on !== "function" || typeof protocol.stream?.write !== "function") return null;
@@ -132,9 +132,9 @@ function flightParts(client: PgClientLike): PgFlightParts | null {
     statements: new KeptStatements(protocol.parsedStatements),
     toWire,
     parserOf: (typeId) => inner.getTypeParser!(typeId, "text"),
-    submit: (receiver) => inner.query(receiver),
+    submit: (receiver, callback) => inner.query(receiver, callback),
     isIdle: () => client.readyForQuery === true,
-    isTraced: () => wrappers.getOrInsertComputed(Reflect.get(inner, "query"), isWrapper),
+    isTraced: false,
     receiverPrototype: inner.pipeline === true ? Query.prototype : null,
   };
 }
@@ -181,13 +181,6 @@ interface GreetingRow {
   readonly database: string;
 }
 
-/** Whether each `query` function is a tracer's. Every statement asks. */
-const wrappers = new WeakMap<object, boolean>();
-
-/** Tracers do not agree on a mark. These words are in pg's own function. */
-const isWrapper = (query: object): boolean =>
-  !Function.prototype.toString.call(unwatched(query)).includes("null or undefined query");
-
 const sessions = new WeakMap<PgClientLike, Session>();
 
 /**
@@ -212,11 +205,13 @@ export async function greet(client: PgClientLike): Promise<Session> {
   });
   // The pool does not listen while a client is in use.
   client.on("error", ignore);
-  const answer = await client.query(greeting);
+  const answer = await untraced(() => client.query(greeting));
   const [row] = Array.isArray(answer) ? [] : (answer.rows as GreetingRow[]);
   // A pooler reports a process id that it made up.
   const isAnnounced = known === undefined && Number(row?.pid) === client.processID;
-  const reader = isAnnounced ? ((await client.query(pidSql)) as PgOneResult).rows[0] : undefined;
+  const reader = isAnnounced
+    ? ((await untraced(() => client.query(pidSql))) as PgOneResult).rows[0]
+    : undefined;
   client.removeListener("error", ignore);
   if (row?.pid === undefined) throw new Error("The connection gave the answer to another statement.");
   if (known !== undefined) return known;

@@ -1,12 +1,21 @@
-import { AsyncResource } from "node:async_hooks";
 import type { QueryResult } from "../../statement.ts";
 import type { TransactionStatus } from "../driver.ts";
-import { ownParser } from "../own-types.ts";
 import { isOutOfDate, withEarlier, type PendingStatement, type Wire, type OnLost } from "../pending.ts";
-import type { PgField, PgFlightParts } from "./pg-client.ts";
-import { begins, commits, groupsOf, hasBegin, wordingOf, type Entry, type Group } from "./pg-groups.ts";
+import { tracedAsCaller } from "../tracers.ts";
+import type { PgFlightParts } from "./pg-client.ts";
+import {
+  begins,
+  commits,
+  groupsOf,
+  hasBegin,
+  isOfApplication,
+  wordingOf,
+  type Entry,
+  type Group,
+} from "./pg-groups.ts";
 import { unnamed } from "./pg-kept-statements.ts";
 import type { WireValue } from "./pg-messages.ts";
+import { createReceiver, resultOf, type Receiver } from "./pg-receiver.ts";
 import { afterReads, withWrites } from "../../../util/io-batch.ts";
 
 /**
@@ -18,11 +27,10 @@ import { afterReads, withWrites } from "../../../util/io-batch.ts";
  * Measured with 4 connections and bursts of 200 updates in shared transactions, on 2 cores shared with PostgreSQL 15: 160,000
  * statements/s and 2.4 µs of processor time each. `pg`'s own pipeline reached 42,000 to 55,000, and took 8 to 9 µs.
  *
- * If a tracer has wrapped the client's `query`, each statement has a Sync and a call of `query` of its own, so it gets a span.
+ * Once a tracer has read a statement, each statement of the application has a Sync and a call of `query` of its own, so it gets a span.
  */
 export function pgFlights(parts: PgFlightParts, lost: OnLost, mayName: boolean): Wire {
   const { protocol, toWire, messages, statements } = parts;
-  const traced = parts.isTraced();
   let waiting: Entry[] = [];
   const sent: Group[] = [];
   /** The server has answered these, and their callers do not know yet. */
@@ -77,7 +85,6 @@ export function pgFlights(parts: PgFlightParts, lost: OnLost, mayName: boolean):
       statement,
       wording: wordingOf(statement.text),
       wireValues,
-      caller: traced ? new AsyncResource("inbox statement") : undefined,
       use: undefined,
       parsed: false,
       earlier: undefined,
@@ -101,7 +108,14 @@ export function pgFlights(parts: PgFlightParts, lost: OnLost, mayName: boolean):
     // BEGIN can fail, or be skipped after the COMMIT of a chain. A statement behind it would run outside a transaction.
     if (waiting.length === 0 || closedBy || (!idle && hasBegin(sent.at(-1)!))) return;
     if (idle && !parts.isIdle()) return lost(new Error(usedByOthers));
-    const groups = groupsOf(waiting, sent.every(({ kind }) => kind === "inside") ? status : null, traced);
+    // A tracer may read statements only under a span. So it gets its chance before the groups are made.
+    const beginsEarly = idle && isOfApplication(waiting[0]!);
+    if (beginsEarly) beginQuery(waiting[0]!);
+    const groups = groupsOf(
+      waiting,
+      sent.every(({ kind }) => kind === "inside") ? status : null,
+      parts.isTraced,
+    );
     let taken = 0;
     for (const group of groups) {
       sent.push(group);
@@ -115,7 +129,7 @@ export function pgFlights(parts: PgFlightParts, lost: OnLost, mayName: boolean):
     } catch (error) {
       return lost(error);
     }
-    if (idle) beginQuery();
+    if (idle && !beginsEarly) beginQuery(shownOf(sent[0]!));
   }
 
   function write(group: Group): void {
@@ -142,23 +156,26 @@ export function pgFlights(parts: PgFlightParts, lost: OnLost, mayName: boolean):
     if (group.kind !== "inside") statements.forgetUnnamed();
   }
 
-  /** Tells pg that the first group is its query. */
-  function beginQuery(): void {
-    const { statement, caller } = sent[0]!.entries.at(-1)!;
+  /** Tells pg that the first group is its query. Tracers take it for this statement. */
+  function beginQuery({ statement }: Entry): void {
     // A tracer may keep its query, or change it.
-    const own = (active = traced ? (Object.create(receiver) as Receiver) : receiver);
-    own.text = statement.text;
+    const own = (active = parts.isTraced ? createReceiver(parts, sent, lost) : receiver);
+    own.shownText = statement.text;
     own.values = statement.values;
-    own.callback = onCallback;
-    if (caller === undefined) parts.submit(own);
-    else caller.runInAsyncScope(parts.submit, undefined, own);
+    own.callback = undefined;
+    tracedAsCaller(statement, submitActive);
+    parts.isTraced ||= own.wasRead;
+  }
+
+  function submitActive(): void {
+    parts.submit(active!, onCallback);
   }
 
   /** Calling the callback ends a tracer's span, and stops the timer of pg's query_timeout. */
   function endQuery(error: unknown, entry?: Entry): void {
     const ended = active;
     active = undefined;
-    ended?.callback(
+    ended?.callback?.(
       error ?? null,
       entry && { rows: entry.rows, rowCount: entry.rowCount, command: entry.command },
     );
@@ -194,7 +211,7 @@ export function pgFlights(parts: PgFlightParts, lost: OnLost, mayName: boolean):
     // The server has skipped the COMMIT, which must still end the failed transaction.
     else if (failed && at < entries.length - 1 && commits(entries.at(-1))) waiting.unshift(entries.pop()!);
     if (answered.push(group) === 1) afterReads(settleAnswered);
-    if (sent.length > 0) beginQuery();
+    if (sent.length > 0) beginQuery(shownOf(sent[0]!));
     if (waiting.length > 0) flushSoon();
   }
 
@@ -223,6 +240,12 @@ export function pgFlights(parts: PgFlightParts, lost: OnLost, mayName: boolean):
   }
 }
 
+/** The statement that stands for a group. The inbox sends its settings first, and COMMIT last. */
+const shownOf = ({ entries }: Group): Entry =>
+  entries.find(isOfApplication) ?? entries.findLast(isWork) ?? entries[0]!;
+
+const isWork = (entry: Entry): boolean => !commits(entry);
+
 const statuses: Readonly<Record<string, TransactionStatus>> = { I: "idle", T: "open", E: "failed" };
 
 const usedByOthers = "Other code sent a query on this client after it had given the client back to the pool.";
@@ -233,116 +256,4 @@ function skipped(cause: unknown): Error {
     cause,
   });
   return Object.assign(error, { code: "25P02", severity: "ERROR" });
-}
-
-/** What pg takes for a query. Tracers read its text and values, and replace its callback to hear of the end. */
-interface Receiver {
-  text: string;
-  values: readonly unknown[] | undefined;
-  callback(error: unknown, result?: unknown): void;
-}
-
-/** Makes the object to which pg passes the server's answers. They go to the first group of `sent`. */
-function createReceiver(
-  { protocol, parserOf, receiverPrototype }: PgFlightParts,
-  sent: readonly Group[],
-  lost: OnLost,
-): Receiver {
-  const current = (): Entry | undefined => sent[0]?.entries[sent[0].at];
-
-  function complete(tag: string): void {
-    const entry = current();
-    if (entry === undefined) return lost(new Error("The server answered a statement that was not sent."));
-    if (entry.complete) nextResult(entry);
-    // Such as "COMMIT", "CREATE TABLE" or "INSERT 0 5".
-    let digits = tag.length;
-    while (tag.charCodeAt(digits - 1) >= 0x30 && tag.charCodeAt(digits - 1) <= 0x39) digits--;
-    const space = tag.indexOf(" ");
-    entry.command = space < 0 ? tag : tag.slice(0, space);
-    entry.rowCount = digits === tag.length ? null : Number(tag.slice(digits));
-    entry.complete = true;
-    // The text of a simple group can contain several statements.
-    if (sent[0]!.kind !== "simple") sent[0]!.at++;
-  }
-
-  const receiver = {
-    // OpenTelemetry copies a query that has no such property, to add a comment.
-    name: undefined,
-    text: "",
-    values: undefined,
-    callback() {},
-    submit: () => null, // it was written with its flight
-    handleRowDescription({ fields }: { fields: readonly PgField[] }) {
-      const entry = current();
-      if (entry === undefined) return;
-      if (entry.complete) nextResult(entry);
-      entry.use!.description.fields = fields;
-    },
-    handleDataRow(message: { fields: readonly (string | null)[] }) {
-      const entry = current();
-      if (entry === undefined || entry.fault !== undefined) return;
-      try {
-        entry.rows.push(rowOf(entry, message.fields, parserOf));
-      } catch (error) {
-        entry.fault = error ?? new Error("A type parser threw nothing.");
-      }
-    },
-    handleCommandComplete: (message: { text: string }) => complete(message.text),
-    handleEmptyQuery: () => complete(""),
-    handlePortalSuspended() {},
-    handleCopyInResponse() {
-      protocol.sendCopyFail?.("COPY FROM STDIN cannot be used here");
-    },
-    handleCopyData() {},
-    handleReadyForQuery() {}, // pg leaves it out after an error, so it is taken from the protocol
-    handleError(error: unknown) {
-      const group = sent[0];
-      // After an error of the server, ReadyForQuery or the end of the connection follows. After an error of the
-      // driver, nothing does.
-      if (isServerError(error) && group) group.error ??= error;
-      else lost(error);
-    },
-  };
-  return receiverPrototype ? Object.assign(Object.create(receiverPrototype) as object, receiver) : receiver;
-}
-
-const isServerError = (error: unknown): boolean =>
-  error instanceof Error && typeof (error as { severity?: unknown }).severity === "string";
-
-const resultOf = ({ statement, use, rows, rowCount, command }: Entry): QueryResult<unknown> =>
-  statement.format === undefined
-    ? { rows, rowCount, command }
-    : { rows, rowCount, command, fields: use!.description.fields };
-
-/** Puts a result aside, because another statement of the same text follows. */
-function nextResult(entry: Entry): void {
-  (entry.earlier ??= []).push(resultOf(entry));
-  entry.use = unnamed();
-  entry.rows = [];
-  entry.complete = false;
-}
-
-/** Makes a row of the values that the server sent. `parserOf`: the application's parsers, for the statements of handlers. */
-function rowOf(
-  { use, statement: { format } }: Entry,
-  values: readonly (string | null)[],
-  parserOf: PgFlightParts["parserOf"],
-): unknown {
-  const { fields } = use!.description;
-  const asArray = format?.rowMode === "array";
-  const list: unknown[] = [];
-  const named: Record<string, unknown> = {};
-  for (let i = 0; i < fields.length; i++) {
-    const { name, dataTypeID } = fields[i]!;
-    const text = values[i] ?? null;
-    let value: unknown = null;
-    if (text !== null) {
-      const chosen =
-        format === undefined ? ownParser(dataTypeID) : format.types?.getTypeParser(dataTypeID, "text");
-      value = (chosen ?? parserOf(dataTypeID))(text);
-    }
-    if (asArray) list.push(value);
-    else named[name] = value;
-  }
-  return asArray ? list : named;
 }

@@ -1,4 +1,3 @@
-import type { AsyncResource } from "node:async_hooks";
 import { byText } from "../../../util/by-text.ts";
 import type { QueryResult } from "../../statement.ts";
 import { noJitSql } from "../driver.ts";
@@ -12,8 +11,6 @@ export interface Entry {
   readonly wording: Wording;
   /** The values as pg sends them. */
   readonly wireValues: readonly WireValue[];
-  /** The async context in which it was requested, if a tracer needs that. */
-  readonly caller: AsyncResource | undefined;
   /** How it was sent. */
   use: StatementUse | undefined;
   /** Whether the server has confirmed a Parse for it. */
@@ -87,6 +84,9 @@ export const commits = (entry: Entry | undefined): boolean => entry?.statement.t
 /** Whether the group begins a transaction. */
 export const hasBegin = ({ kind, entries }: Group): boolean => kind === "chain" || begins(entries[0]);
 
+/** Whether the statement is the application's, and not the inbox's own. */
+export const isOfApplication = ({ statement }: Entry): boolean => statement.format !== undefined;
+
 const canShareSync = ({ wording, wireValues }: Entry): boolean =>
   wording.staysInside && (wireValues.length > 0 || !wording.several);
 
@@ -98,17 +98,20 @@ const canShareSync = ({ wording, wireValues }: Entry): boolean =>
  *
  * The group with a BEGIN is the last one, and leaves out the rest: if BEGIN fails, the server skips only what shares its Sync. So a whole
  * transaction has its COMMIT in that group, and takes one round trip.
+ *
+ * `isTraced`: each statement of the application is a group of its own, so that its span has its own duration and error.
  */
-export function groupsOf(entries: Entry[], status: string | null, oneByOne: boolean): Group[] {
-  if (status === "T" && !oneByOne) {
+export function groupsOf(entries: Entry[], status: string | null, isTraced: boolean): Group[] {
+  if (status === "T" && !isTraced) {
     if (allShareSync(entries, 0)) return [{ entries, kind: "inside", at: 0, error: undefined }];
     if (isChain(entries, 0)) return [{ entries, kind: "chain", at: 0, error: undefined }];
   }
-  return mixedGroups(entries, status, oneByOne);
+  return mixedGroups(entries, status, isTraced);
 }
 
-function mixedGroups(entries: readonly Entry[], status: string | null, oneByOne: boolean): Group[] {
+function mixedGroups(entries: readonly Entry[], status: string | null, isTraced: boolean): Group[] {
   const groups: Group[] = [];
+  const isApart = (entry: Entry): boolean => isTraced && isOfApplication(entry);
   const add = (kind: Group["kind"], own: Entry[]): Group => {
     const group = { entries: own, kind, at: 0, error: undefined };
     groups.push(group);
@@ -119,15 +122,16 @@ function mixedGroups(entries: readonly Entry[], status: string | null, oneByOne:
   for (const [i, entry] of entries.entries()) {
     const inside = canShareSync(entry);
     const last = groups.at(-1);
-    if (inside && open !== undefined && !oneByOne) open.entries.push(entry);
+    if (inside && open !== undefined && !isApart(entry) && !isApart(open.entries[0]!))
+      open.entries.push(entry);
     else if (inside && last?.kind === "control" && isOnlyNoJit(last)) last.entries.push(entry);
     else if (last !== undefined && hasBegin(last)) {
-      if (commits(entry) && !oneByOne) last.entries.push(entry);
+      if (commits(entry)) last.entries.push(entry);
       break;
     } else if (inside && inTransaction) open = add("inside", [entry]);
     // BEGIN makes the transaction of its Sync an explicit one, so the following statements may share it.
     else if (begins(entry)) open = add("control", [entry]);
-    else if (inTransaction && !oneByOne && isChain(entries, i)) {
+    else if (inTransaction && isChain(entries, i) && entries.findLastIndex(isApart) < i) {
       add("chain", entries.slice(i));
       break;
     } else {

@@ -1,3 +1,4 @@
+import { untraced } from "../tracers.ts";
 import type { PgPoolLike } from "./pg-client.ts";
 
 /** The part of a separate `pg` client that is used. */
@@ -23,8 +24,8 @@ export async function pgListen(
   client.on("end", onLost);
   client.on("error", onLost);
   try {
-    await client.connect();
-    await client.query(`listen "${channel}"`);
+    await untraced(() => client.connect());
+    await untraced(() => client.query(`listen "${channel}"`));
     return end;
   } catch (error) {
     end();

@@ -1,7 +1,9 @@
+import { AsyncResource } from "node:async_hooks";
 import { longestTimerMs } from "../../../util/back-off.ts";
 import { ignore, InboxError } from "../../../errors.ts";
 import { errorToLog } from "../../../message/error-text.ts";
 import { demandOf } from "../../../orm/orm-kind.ts";
+import { replaceInClass } from "../../../orm/outside/outside-watch.ts";
 import { watchPg } from "../../../orm/outside/watch-pg.ts";
 import { within } from "../../../util/within.ts";
 import type { QueryResult } from "../../statement.ts";
@@ -15,6 +17,7 @@ import {
   spoilsSession,
   storeUnavailable,
 } from "../pending.ts";
+import { stillUntraced, untraced } from "../tracers.ts";
 import { unwatched } from "../../../util/unwatched.ts";
 import { pgBeside } from "./pg-beside.ts";
 import { pgChain } from "./pg-chain.ts";
@@ -44,6 +47,7 @@ interface Holding {
 export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Driver {
   survive(pool);
   watchPg(pool);
+  hideLateConnects(pool);
   let warn: ((text: string) => void) | undefined;
   let locksEach: number | undefined;
   let database: DatabaseName | undefined;
@@ -71,7 +75,7 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
       // Each client of the pool may be unusable. After those, a new one comes.
       for (let left = (pool.totalCount ?? 0) + 1; ; left--) {
         const client = await connectInTime(
-          () => ownConnect(pool).call(pool),
+          () => untraced(() => ownConnect(pool).call(pool)),
           (late) => late.release(),
           { timeoutMs, why: () => whyNone(pool) },
         );
@@ -97,6 +101,17 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
 }
 
 const ownConnect = (pool: PgPoolLike): PgPoolLike["connect"] => unwatched(Reflect.get(pool, "connect"));
+
+/** If another caller gets the last idle client first, the pool opens our connection a tick after `connect` has returned. */
+const hideLateConnects = (pool: PgPoolLike): void =>
+  replaceInClass(
+    pool,
+    "newClient",
+    (newClient) =>
+      function (...args) {
+        return stillUntraced(() => newClient.apply(this, args));
+      },
+  );
 
 const slowFallback =
   "The clients of this pool are not those of pg 8 as the inbox knows it: they are native, wrapped, or of another version. " +
@@ -183,9 +198,11 @@ function hold(client: PgClientLike, session: Session, { mayName, wanted }: Holdi
       if (refused) reject(refused);
       else if (lost) reject(lost);
       else if (!held) reject(new InboxError(givenBack.code, givenBack.message));
-      else if (server === undefined && format === undefined)
-        wire.send({ text: forPrimary(text), values, format, resolve, reject });
-      else wire.send({ text, values, format, resolve, reject });
+      else {
+        const caller = format && new AsyncResource("inbox statement");
+        const sent = server === undefined && format === undefined ? forPrimary(text) : text;
+        wire.send({ text: sent, values, format, caller, resolve, reject });
+      }
       return answer;
     },
     // Flights refuse a statement before `query` returns.
