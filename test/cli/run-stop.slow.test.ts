@@ -59,7 +59,7 @@ test("SIGINT once finishes what is in hand, and the next run does the rest", asy
   assert.equal(await run.total(), 1_500);
 });
 
-test("SIGINT twice stops at once with 130, and nothing is lost or doubled", async (t) => {
+test("a later SIGINT stops at once with 130, and nothing is lost or doubled", async (t) => {
   const run = await runCase(t);
   const list = payments(100);
   const path = run.file("orders.ndjson", [
@@ -73,8 +73,8 @@ test("SIGINT twice stops at once with 130, and nothing is lost or doubled", asyn
   const stopping = said(child, "Once more");
   child.kill("SIGINT");
   await stopping;
-  child.kill("SIGINT");
-  assert.equal((await result).code, 130);
+  const presses = setInterval(() => child.kill("SIGINT"), 100);
+  assert.equal((await result.finally(() => clearInterval(presses))).code, 130);
 
   const rest = await run.run("credit", "--source", path);
   assert.equal(rest.code, 0, rest.stderr);

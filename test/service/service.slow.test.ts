@@ -95,7 +95,6 @@ test("SIGTERM stops the intake, lets a request finish, then stops the relay, and
 
   const [onSignal] = process.listeners("SIGTERM").filter((one) => !listeners.includes(one));
   onSignal!("SIGTERM");
-  assert.deepEqual(process.listeners("SIGTERM"), listeners, "a second signal ends the process");
   await until(async () => (await service.health()).runs["queue"]!.status === "ended");
   assert.equal((await service.fetch(new Request(`${url}/hooks`, post("2")))).status, 503);
   assert.equal((await service.fetch(new Request(`${url}/health`))).status, 503);

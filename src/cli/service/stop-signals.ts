@@ -1,20 +1,18 @@
+import { onStopRequest } from "../../util/stop-request.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 
-/** Returns a signal that the first SIGINT or SIGTERM aborts. A second one ends the process at once. */
+/** Returns a signal that SIGINT or SIGTERM aborts. Another one, over a second later, ends the process at once. */
 export function stopSignal(io: Io, notice?: string): AbortSignal & Disposable {
   const stop = new AbortController();
-  const listener = (): void => {
-    if (stop.signal.aborted) process.exit(exitCodes.interrupted);
-    if (notice !== undefined) io.say(`Stopping: ${notice}. Once more stops at once.`);
-    stop.abort();
-  };
-  for (const name of ["SIGINT", "SIGTERM"]) process.on(name, listener);
-  return Object.assign(stop.signal, {
-    [Symbol.dispose]() {
-      for (const name of ["SIGINT", "SIGTERM"]) process.off(name, listener);
+  const requests = onStopRequest(
+    () => {
+      if (notice !== undefined) io.say(`Stopping: ${notice}. Once more, after a second, stops at once.`);
+      stop.abort();
     },
-  });
+    () => process.exit(exitCodes.interrupted),
+  );
+  return Object.assign(stop.signal, requests);
 }
 
 /** What can be stopped before its end. */

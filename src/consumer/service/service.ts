@@ -3,6 +3,7 @@ import type { Run } from "../../inbox/run/run.ts";
 import { startOf } from "../../inbox/run/started.ts";
 import type { Work } from "../../inbox/run/work.ts";
 import type { Relay } from "../../relay/create-relay.ts";
+import { onStopRequest } from "../../util/stop-request.ts";
 import { within } from "../../util/within.ts";
 import { Entrance, type Served } from "./entrance.ts";
 import { serviceHealth, type ServiceHealth } from "./service-health.ts";
@@ -47,7 +48,6 @@ export interface Service extends AsyncDisposable {
   readonly port: number | undefined;
 }
 
-const stopSignals = ["SIGTERM", "SIGINT"] as const;
 /** Short, because some platforms kill a process 10 seconds after SIGTERM. */
 const defaultDrainMs = 2_000;
 /** The highest value of `drainMs`. */
@@ -78,7 +78,6 @@ export async function startService(parts: ServiceParts): Promise<Service> {
   }
 
   function askToStop(): void {
-    for (const name of stopSignals) process.off(name, onSignal);
     stopping.abort();
   }
 
@@ -112,10 +111,11 @@ export async function startService(parts: ServiceParts): Promise<Service> {
     // The relay goes on until here, so that it sends what the last handlers have asked for.
     await relay?.stop().catch(fail);
     await close().catch(fail);
+    stopRequests?.[Symbol.dispose]();
     if (errors.length > 0) throw errors[0];
   }
 
-  if (signals) for (const name of stopSignals) process.on(name, onSignal);
+  const stopRequests = signals ? onStopRequest(onSignal) : undefined;
   try {
     await start();
   } catch (error) {
