@@ -190,6 +190,8 @@ interface Session {
   /** Prepares the calls of `runDue`, and returns their relay. */
   readonly forCalls: () => Promise<Relay | undefined>;
   service?: Promise<Service>;
+  /** Stops the service, also while it starts. */
+  stopping?: AbortController;
   /** Whether anything but `start` has opened it. */
   isInUse?: boolean;
 }
@@ -224,6 +226,7 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
   async function close(): Promise<void> {
     const ending = session;
     if (ending === undefined) return;
+    ending.stopping?.abort();
     await (await ending.service?.catch(ignore))?.stop();
     await end(ending);
   }
@@ -250,7 +253,12 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
       let hasStarted = false;
       // A failed start must not end the pool of a store that the application has already.
       const close = async (): Promise<void> => (hasStarted || own.isInUse !== true ? end(own) : undefined);
-      own.service = startConsumer(own.open(), options, { onStopped: () => void delete own.service, close });
+      const closed = (own.stopping = new AbortController()).signal;
+      own.service = startConsumer(own.open(), options, {
+        closed,
+        onStopped: () => void delete own.service,
+        close,
+      });
       const service = await own.service;
       hasStarted = true;
       return service;

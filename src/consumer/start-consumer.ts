@@ -1,8 +1,8 @@
 import { formerNamesAdvice } from "../doctor/former-names-advice.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import { storedName } from "../inbox/routing/source-names.ts";
-import type { Run } from "../inbox/run/run.ts";
 import type { Work } from "../inbox/run/work.ts";
+import type { Source } from "../inbox/source.ts";
 import { showValue } from "../util/show-value.ts";
 import {
   aFlag,
@@ -15,6 +15,7 @@ import {
 } from "../util/options/option-rules.ts";
 import { maxDrainMs, startService, type Service, type ServiceParts } from "./service/service.ts";
 import { aWebhookPath, type Served } from "./service/entrance.ts";
+import { SourceRoute } from "./service/source-route.ts";
 import { connectWhenAwake } from "../store/drivers/wake-up.ts";
 import { homeStore } from "../store/many-schemas/schema-stores.ts";
 import { findLoss } from "../store/schema/check-schema.ts";
@@ -69,6 +70,8 @@ const startRules: OptionRules<StartOptions> = {
 
 /** What a service calls at its end, before and after the user's `close`. It also calls them after a failed start. */
 export interface Ending {
+  /** Aborted when the consumer is closed. That ends the wait for the sources. */
+  readonly closed: AbortSignal;
   readonly onStopped: () => void;
   readonly close: () => Promise<void>;
 }
@@ -77,7 +80,7 @@ export interface Ending {
 export async function startConsumer(
   opening: Promise<OpenConsumer>,
   options: StartOptions,
-  { onStopped, close }: Ending,
+  { closed, onStopped, close }: Ending,
 ): Promise<Service> {
   let closing: Promise<unknown> | undefined;
   let stopCleaning: (() => Promise<void>) | undefined;
@@ -93,7 +96,7 @@ export async function startConsumer(
     checkOptions("", options, startRules);
     const parts = await partsOf(opened);
     const { port = usualPort(Object.keys(parts.receivers).length > 0) } = options;
-    const service = await startService({ ...options, ...parts, port, close: closeAll });
+    const service = await startService({ ...options, ...parts, port, closed, close: closeAll });
     // Only now, because a declaration holds for as long as the workers of its process run.
     await opened.schedules?.start().catch(async (error: unknown) => {
       if (closing !== undefined) return;
@@ -127,16 +130,27 @@ function usualPort(hasWebhooks: boolean): number | false {
   return Number(given);
 }
 
-async function partsOf(opened: OpenConsumer): Promise<Pick<ServiceParts, "receivers" | "runs" | "relay">> {
+async function partsOf(
+  opened: OpenConsumer,
+): Promise<Pick<ServiceParts, "receivers" | "workers" | "sources" | "relay">> {
   const receivers: Record<string, Served> = {};
-  const runs: Record<string, () => Run | Work> = {};
+  const workers: Record<string, () => Work> = {};
+  const sources: Record<string, () => SourceRoute> = {};
   const readers = new Map<string, OpenRoute>();
   for (const route of opened.routes.values()) {
-    if (route.path === undefined) runs[route.name] = await starterOf(opened, route, readers);
-    else {
+    const make = route.definition.source;
+    if (route.path !== undefined) {
       aWebhookPath(route.path, `routes.${route.name}: webhook.path`);
       receivers[route.path] = { receiver: route.receiver(), route };
-    }
+    } else if (make === undefined) workers[route.name] = () => route.work();
+    else
+      sources[route.name] = () =>
+        new SourceRoute(route, async (given, setup) => {
+          const source = await make(given, setup);
+          // Before its check, which may wait for a silent broker.
+          if (typeof source?.start === "function") claimSource(source, route, { opened, readers });
+          return source;
+        });
   }
   const relay = await opened.createRelay();
   const home = homeStore(opened.store);
@@ -147,25 +161,22 @@ async function partsOf(opened: OpenConsumer): Promise<Pick<ServiceParts, "receiv
   if (loss !== undefined) opened.log.error(loss.message);
   await opened.checkIdentities();
   await reportStrays(opened);
-  return { receivers, runs, relay };
+  return { receivers, workers, sources, relay };
 }
 
-/** `readers`: the routes by the names of their sources. It adds this one. */
-async function starterOf(
-  opened: OpenConsumer,
+/** Throws `invalid-option` unless a service can read this source for this route. `readers`: the routes by the names of their sources. It adds this one. */
+function claimSource(
+  source: Source,
   route: OpenRoute,
-  readers: Map<string, OpenRoute>,
-): Promise<() => Run | Work> {
-  const make = route.definition.source;
-  if (make === undefined) return () => route.work();
-  const source = await route.makeSource(make);
+  { opened, readers }: { readonly opened: OpenConsumer; readonly readers: Map<string, OpenRoute> },
+): void {
   if (source.temporary === true)
     throw invalidOption(
-      `routes.${route.name}: The service would stop at the end of this source. Leave source out, and read a file with route("${route.name}").run(…) or inbox run.`,
+      `The service would stop at the end of this source. Leave source out, and read a file with route("${route.name}").run(…) or inbox run.`,
     );
   const shown = showValue(source.name, 256);
-  const other = readers.get(source.name);
-  if (other !== undefined)
+  const other = readers.get(source.name) ?? route;
+  if (other !== route)
     throw invalidOption(
       `The routes ${other.name} and ${route.name} both read ${shown}, so chance would decide which handler gets a message. Give each route its own queue, topic or subscription. Only if these are two brokers, rename one source: { ...source, name }.`,
     );
@@ -175,7 +186,6 @@ async function starterOf(
       `The route ${route.name} reads ${shown}, but that is a name of the route ${former.name}, which would get its stored messages.`,
     );
   readers.set(source.name, route);
-  return () => route.run(source);
 }
 
 /** Logs the messages and effects that are stored under names which the consumer does not have. */

@@ -25,6 +25,7 @@ import { lastRuns } from "../store/replay/last-runs.ts";
 import { listCleanups } from "../store/retention/task-lease.ts";
 import { listRetention } from "../store/retention/list-retention.ts";
 import { listSources } from "../store/sources/list-sources.ts";
+import { listUnavailable } from "../store/sources/unavailable.ts";
 import type { Store } from "../store/store.ts";
 import { consumerStates } from "../store/consumer-states.ts";
 import { findStuck } from "../store/stuck/stuck.ts";
@@ -77,6 +78,7 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     pausedParts: await rowsOf(listPausedParts),
     traffic: await rowsOf((from) => routeTraffic(from, stuckAfterMs)),
     sources: await rowsOf(listSources),
+    unavailable: await rowsOf(listUnavailable),
     replays: await rowsOf(lastRuns),
     windows: await rowsOf(listRetention),
     cleanups: await rowsOf(listCleanups),

@@ -1,6 +1,7 @@
 import { shellWord, showList, showValue } from "../util/show-value.ts";
 import type { ConsumerState } from "../store/consumer-states.ts";
 import { standsStill, type SourceRow } from "../store/sources/list-sources.ts";
+import type { UnavailableSource } from "../store/sources/unavailable.ts";
 import type { Stuck } from "../store/stuck/stuck.ts";
 import { countedPart, ifAny, type Part, type Problem } from "./check.ts";
 
@@ -41,6 +42,27 @@ export function stalledSources(
         ({ consumer, source }) =>
           `inbox retention retire ${shellWord(source)} --consumer ${shellWord(consumer)} --why "..."`,
       ),
+  }));
+}
+
+/** The problem of routes whose source does not start, although their service runs. */
+export function unavailableSources(rows: readonly UnavailableSource[]): Problem | undefined {
+  const parts = rows.map(({ consumer, route, error }): Part => ({
+    name: `the route ${route} of ${showValue(consumer)}`,
+    details: error,
+  }));
+  const fixes = [
+    rows.some(({ isRefused }) => !isRefused) &&
+      "Check that the broker runs, and that the service can reach its address.",
+    rows.some(({ isRefused }) => isRefused) &&
+      "Correct what the error names, such as a missing queue, a right or an unsafe setting.",
+    "The route tries again by itself. Restart the service only if you change its code, its address or its credentials.",
+  ];
+  return ifAny(parts, (list) => ({
+    problem: `A running service cannot start the source of ${list}.`,
+    why: "That process reads nothing from this source. Its other routes, stored messages and effects go on.",
+    fix: fixes.filter(Boolean).join(" "),
+    commands: [],
   }));
 }
 

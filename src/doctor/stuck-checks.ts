@@ -8,12 +8,13 @@ import type { Stray } from "../store/doctor/strays.ts";
 import type { Unserved } from "../store/effects/producers.ts";
 import type { LastRun } from "../store/replay/last-runs.ts";
 import type { SourceRow } from "../store/sources/list-sources.ts";
+import type { UnavailableSource } from "../store/sources/unavailable.ts";
 import { countStuck, isOnlyRecipients, type Stuck } from "../store/stuck/stuck.ts";
 import { showDuration } from "../util/duration.ts";
 import { countedPart, ifAny, type Part, type Problem } from "./check.ts";
 import { missingTypeProblem } from "./missing-type-problem.ts";
 import { overdueSchedules } from "./overdue-schedules.ts";
-import { stalledSources } from "./stalled-sources.ts";
+import { stalledSources, unavailableSources } from "./stalled-sources.ts";
 import { commandsFor, isOfOpenReplay, unfinishedReplays, waitsForReplay } from "./unfinished-replays.ts";
 import { strayProblem, unroutedProblem, withoutRoutesAdvice } from "./unrouted-problem.ts";
 
@@ -22,6 +23,8 @@ export interface StuckFacts {
   readonly consumers: readonly ConsumerState[];
   /** With these, sources that no process reads are named too. */
   readonly sources?: readonly SourceRow[];
+  /** With these, a source that a running service cannot start is reported at once. */
+  readonly unavailable?: readonly UnavailableSource[];
   /** With these, what a replay has left is told apart from a consumer that has stopped. */
   readonly replays?: readonly LastRun[];
   /** With these, a type that has lost its handler is named. */
@@ -203,13 +206,16 @@ export const stuckChecks = {
     }));
   },
 
-  /** No process reads a source, or its messages are stuck at the broker. */
-  "source-stalled": ({ stuck, sources = [], consumers, replays = [] }) =>
-    stalledSources(
-      withoutCause(stuck, "reader"),
-      sources.filter((one) => !isOfOpenReplay(one, replays)),
-      consumers,
-    ),
+  /** No process reads a source, a running service cannot start it, or its messages are stuck at the broker. */
+  "source-stalled": ({ stuck, sources = [], consumers, replays = [], unavailable = [] }) => {
+    const isUnavailable = ({ consumer, source }: SourceRow): boolean =>
+      unavailable.some((one) => one.consumer === consumer && (one.source ?? source) === source);
+    const others = sources.filter((one) => !isOfOpenReplay(one, replays) && !isUnavailable(one));
+    return joined(
+      stalledSources(withoutCause(stuck, "reader"), others, consumers),
+      unavailableSources(unavailable),
+    );
+  },
 
   /** A schedule's tick is due, and no process has stored it: the consumer is stopped, or the route or its `schedule` was removed. */
   "schedule-overdue": ({ stuck }) => overdueSchedules(withoutCause(stuck, "schedule")),

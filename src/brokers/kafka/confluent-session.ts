@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore, InboxError } from "../../errors.ts";
+import { failedAs, type StartFailure } from "../../inbox/start-failure.ts";
 import { within } from "../../util/within.ts";
 import { AddedPartitions } from "./confluent-added.ts";
 import { ConfluentCommits } from "./confluent-commits.ts";
@@ -34,7 +35,6 @@ import {
 import { errorToLog } from "../../message/error-text.ts";
 
 const requestTimeoutMs = 5_000;
-const connectTimeoutMs = 15_000;
 // A poll blocks one of Node's few threads for this time.
 const pollMs = 200;
 // Pausing throws away records that were fetched ahead, so do not pause for shorter waits.
@@ -61,6 +61,14 @@ const frequentMetadata = {
   "topic.metadata.refresh.interval.ms": metadataEveryMs,
   "metadata.max.age.ms": 900_000,
 };
+
+/** Judges an error of connecting. librdkafka has one code for a timeout and a refused connection, so only the text tells them apart. */
+function failureIn(text: string): StartFailure {
+  if (/timed out|timeout/i.test(text)) return "silent";
+  if (/refused|resol(ve|ution)|unreachable|no route|disconnected|reset by peer/i.test(text))
+    return "unreachable";
+  return /authenticat|SASL|SSL/i.test(text) ? "refused" : "silent";
+}
 
 interface PollResult {
   readonly count: number;
@@ -106,7 +114,8 @@ export class ConfluentSession implements KafkaSession {
     const made = new module.KafkaConsumer(this.#consumerConfig(config) as never, undefined as never);
     const consumer = (this.#consumer = made as ConfluentConsumer);
     consumer.on("event.error", (error: ConfluentError) => {
-      this.#lastError = error.message;
+      // "All brokers are down" follows the error that says why.
+      if (failureIn(this.#lastError) === "silent") this.#lastError = error.message;
       this.#report(error);
     });
     consumer.on("partition.eof", (end: EndOfPartition) => void this.#ends.push(end));
@@ -115,8 +124,8 @@ export class ConfluentSession implements KafkaSession {
     this.#rebalance = new ConfluentRebalance({ consumer, events, turns: this.#turns, pauses, closing });
   }
 
-  async start(): Promise<void> {
-    await this.#connect();
+  async start(connectTimeoutMs: number): Promise<void> {
+    await this.#connect(connectTimeoutMs);
     this.#consumer.setDefaultConsumeTimeout(pollMs);
     this.#consumer.setDefaultIsTimeoutOnlyForFirstMessage(true);
     this.#consumer.subscribe(this.#request.topics);
@@ -227,11 +236,12 @@ export class ConfluentSession implements KafkaSession {
     };
   }
 
-  async #connect(): Promise<void> {
+  async #connect(connectTimeoutMs: number): Promise<void> {
     const metadata = await call<ConfluentMetadata>((done) =>
       this.#consumer.connect({ timeout: connectTimeoutMs }, done),
     ).catch((error: unknown) => {
-      throw this.#lastError === "" ? error : new Error(this.#lastError, { cause: error });
+      const text = this.#lastError || errorToLog(error);
+      throw failedAs(failureIn(text), new Error(text, { cause: error }));
     });
     try {
       const existing = metadata.topics.map(({ name }) => name);

@@ -1,3 +1,4 @@
+import { failureOf } from "../../inbox/start-failure.ts";
 import { refuseOption } from "../../util/options/refuse-option.ts";
 import { ConfluentSession } from "./confluent-session.ts";
 import type { ConfluentConfig, ConfluentModule } from "./confluent-shapes.ts";
@@ -13,6 +14,9 @@ const reserved = [
   "rebalance_cb",
   "offset_commit_cb",
 ];
+
+/** The client tells why it cannot connect only at the end of a try, and nothing can cancel a try. So the first one is short. */
+const connectMs = { first: 4_000, afterSilence: 10_000 };
 
 /** The values of `auto.offset.reset`. */
 const starts: ReadonlyMap<unknown, KafkaClient["startsAt"]> = new Map([
@@ -49,9 +53,15 @@ export function confluent(module: ConfluentModule, config: ConfluentConfig): Kaf
     startsAt: starts.get(config["auto.offset.reset"] ?? "earliest"),
     rebalanceTimeoutMs: timeIn(config, "max.poll.interval.ms", 1_000) ?? 300_000,
     async open(request, events) {
-      const session = new ConfluentSession(module, config, request, events);
-      await session.start();
-      return session;
+      async function connect(timeoutMs: number): Promise<ConfluentSession> {
+        const session = new ConfluentSession(module, config, request, events);
+        await session.start(timeoutMs);
+        return session;
+      }
+      return connect(connectMs.first).catch((error: unknown) => {
+        if (failureOf(error) !== "silent" || request.signal?.aborted === true) throw error;
+        return connect(connectMs.afterSilence);
+      });
     },
   };
 }

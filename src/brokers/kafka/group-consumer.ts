@@ -28,6 +28,7 @@ export class GroupConsumer {
   readonly #queue: MessageQueue;
   readonly #committer: Committer;
   readonly #watch: BrokerWatch;
+  readonly #starting = new AbortController();
   #stopping: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
 
@@ -71,9 +72,13 @@ export class GroupConsumer {
   async start(): Promise<void> {
     const run = this.#run;
     const { client, topics, groupId } = run.settings;
+    const { signal } = this.#starting;
     try {
+      await client.reach?.(signal);
       await reportKept(client, topics, run.intake);
-      run.session = await client.open({ topics, groupId, facts: run.intake.facts }, this.#events());
+      signal.throwIfAborted();
+      run.session = await client.open({ topics, groupId, facts: run.intake.facts, signal }, this.#events());
+      signal.throwIfAborted();
       await this.#cursors?.start(run.session);
     } catch (error) {
       this.#watch.stop();
@@ -212,6 +217,7 @@ export class GroupConsumer {
 
   async #stopReading(): Promise<void> {
     this.#run.stopped = true;
+    this.#starting.abort();
     this.#cursors?.stop();
     this.#queue.stop();
     await this.#run.session?.stop();

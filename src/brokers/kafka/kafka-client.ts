@@ -54,6 +54,8 @@ export interface ClientRequest {
   readonly topics: readonly string[];
   readonly groupId: string;
   readonly facts: RunFacts;
+  /** Aborted if the source is closed while the client connects. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** How a client reports to the source. Except for `assigned`, these never throw or reject. */
@@ -121,6 +123,8 @@ export interface KafkaClient {
   readonly rebalanceTimeoutMs: number;
   /** Where a new group starts. `undefined`: the client refuses to start without offsets, or does not tell. */
   readonly startsAt?: "earliest" | "latest" | undefined;
+  /** Resolves when a broker answers. Rejects within seconds if none can be reached, and when `signal` aborts. Missing if `open` does that. */
+  reach?(signal: AbortSignal): Promise<void>;
   /** Connects and joins the group. Rejects if no broker answers or a topic does not exist. */
   open(request: ClientRequest, events: ClientEvents): Promise<KafkaSession>;
   /** Asks for the configuration of a topic. Missing if the client cannot do that. */

@@ -22,7 +22,8 @@ import { askGroupOffsets, createKafkajsWatermarks } from "./kafkajs-watermarks.t
 import { topicConfigOf } from "./kept.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { aFlag, anything, checkOptions } from "../../util/options/option-rules.ts";
-import { isLoading, isPassing } from "./kafkajs-errors.ts";
+import { pauseAfterFailure } from "../pause-after-failure.ts";
+import { isFinal, isLoading, isPassing } from "./kafkajs-errors.ts";
 
 /** The configuration for `new Kafka(...)`: `brokers`, `clientId`, `ssl`, `sasl`, … */
 export type KafkajsConfig = Readonly<Record<string, unknown>>;
@@ -46,6 +47,8 @@ const restartMs = 1_000;
 const concurrentBatches = 50;
 const mostRecords = 100;
 const configTimeoutMs = 10_000;
+// With the pauses between them, about four seconds.
+const leastReachTries = 7;
 // How long to wait for brokers when disconnecting.
 const leaveMs = 5_000;
 
@@ -74,6 +77,7 @@ export function kafkajs(
     name: "kafkajs",
     startsAt: options.fromBeginning === false ? "latest" : "earliest",
     rebalanceTimeoutMs: timeIn(consumer, "rebalanceTimeout") ?? 60_000,
+    reach: (signal) => reach(given, signal),
     open: (request, events) => open(given, request, events),
     topicConfig: (topic) => askTopicConfig(given, topic),
   };
@@ -84,6 +88,38 @@ interface Given {
   readonly config: KafkajsConfig;
   readonly options: KafkajsOptions;
   readonly heartbeatMs: number;
+}
+
+function checkVersion(admin: Admin): void {
+  // Only version 1 has this method. That version cannot subscribe to a list of topics.
+  if ("getTopicMetadata" in admin)
+    throw invalidOption("kafkajs 1 is too old for a source. Run: npm install kafkajs@2");
+}
+
+/** Connects once, without the retries of kafkajs. Those cannot be cancelled, and take 20 seconds to report a refused connection. */
+async function reach({ make, config }: Given, signal: AbortSignal): Promise<void> {
+  const sockets = createKafkajsSockets(undefined, config["socketFactory"] as ISocketFactory | undefined);
+  const admin = make({ socketFactory: sockets.factory, retry: { retries: 0 } }).admin();
+  checkVersion(admin);
+  admin.on("admin.network.request_timeout", sockets.timedOut);
+  // Each try takes the next broker of the list.
+  const tries = Math.max(leastReachTries, Array.isArray(config["brokers"]) ? config["brokers"].length : 0);
+  signal.addEventListener("abort", sockets.close);
+  try {
+    for (let failures = 1; ; failures++) {
+      signal.throwIfAborted();
+      try {
+        return await admin.connect();
+      } catch (error) {
+        if (failures === tries || isFinal(error)) throw error;
+      }
+      await pauseAfterFailure(Math.min(failures, 5), signal);
+    }
+  } finally {
+    signal.removeEventListener("abort", sockets.close);
+    await within(admin.disconnect(), leaveMs).catch(ignore);
+    sockets.close();
+  }
 }
 
 async function open(given: Given, request: ClientRequest, events: ClientEvents): Promise<KafkaSession> {
@@ -100,9 +136,7 @@ async function open(given: Given, request: ClientRequest, events: ClientEvents):
   const sockets = createKafkajsSockets(() => batches.beforeJoin(), makeSocket);
   const kafka = make({ socketFactory: sockets.factory });
   const admin = kafka.admin();
-  // Only version 1 has this method. That version cannot subscribe to a list of topics.
-  if ("getTopicMetadata" in admin)
-    throw invalidOption("kafkajs 1 is too old for a source. Run: npm install kafkajs@2");
+  checkVersion(admin);
   const consumer = kafka.consumer({
     partitionAssigners: [assignerByTopic((topic) => partitionsOfOthers(admin, topic, events))],
     metadataMaxAge: metadataEveryMs,

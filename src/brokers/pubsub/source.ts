@@ -1,11 +1,12 @@
 import { InboxError } from "../../errors.ts";
 import type { Intake, Source } from "../../inbox/source.ts";
+import { failedAs } from "../../inbox/start-failure.ts";
 import { createItemReader } from "../../message/formats/read-items.ts";
 import { aFlag, anything, checkOptions } from "../../util/options/option-rules.ts";
 import { routeRules, type RouteOptions } from "../source-rules.ts";
 import { connectSubscriber, disconnect } from "./connect.ts";
 import { checkResource, type PubsubClient } from "./pubsub-client.ts";
-import { failureText, hasStatus } from "./grpc-status.ts";
+import { failureText, hasStatus, isUnreachable } from "./grpc-status.ts";
 import { refuseLostDeadLetters } from "./kept.ts";
 import { pubsubFormat } from "./pubsub-format.ts";
 import { PubsubSession } from "./pubsub-session.ts";
@@ -31,15 +32,14 @@ export interface PubsubSource extends Source {
 // Pub/Sub counts deliveries, not attempts: each restart, pause and lost answer is one.
 const fewDeliveries = 10;
 
-const unreachable =
-  "Pub/Sub did not answer within 10 seconds. Check the network and the client's apiEndpoint, and start the run again";
+const noAnswer = "Pub/Sub did not answer within 10 seconds. Check the network and the client's apiEndpoint";
 
 /**
  * Takes messages from a pull subscription of Google Pub/Sub. Throws `invalid-option`. The run ends with `missing-package` without
  * `@google-cloud/pubsub`, and with `source-failed` if the subscription does not exist, cannot be reached, or may not be read.
  *
  * @remarks
- * At startup, Pub/Sub must respond within 10 seconds. Later, the source retries a missing subscription or role for a
+ * Once it has started, the source retries a missing subscription or role for a
  * minute, and network errors forever. Without `roles/pubsub.viewer` it works, but warns that it cannot check the
  * subscription's settings.
  *
@@ -106,8 +106,10 @@ async function findSubscription(subscriber: Subscriber, { warn }: Intake): Promi
     subscription = await readSubscription(subscriber);
   } catch (cause) {
     if (!hasStatus(cause, "PERMISSION_DENIED")) {
-      const why = hasStatus(cause, "DEADLINE_EXCEEDED") ? unreachable : failureText(cause, permission);
-      throw new InboxError("source-failed", `Cannot pull from ${subscriber.name}: ${why}.`, { cause });
+      const isSilent = hasStatus(cause, "DEADLINE_EXCEEDED");
+      const text = `Cannot pull from ${subscriber.name}: ${isSilent ? noAnswer : failureText(cause, permission)}.`;
+      const kind = isSilent ? "silent" : isUnreachable(cause) ? "unreachable" : "refused";
+      throw failedAs(kind, new InboxError("source-failed", text, { cause }));
     }
     warn(
       `This account lacks ${permission}, so the source cannot check the subscription's retention, ordering and dead-letter ` +

@@ -1,6 +1,6 @@
 import type { protos, v1 } from "@google-cloud/pubsub";
 import type { Connection } from "./connect.ts";
-import { hasStatus } from "./grpc-status.ts";
+import { hasStatus, isUnreachable } from "./grpc-status.ts";
 
 export type Subscriber = Connection<v1.SubscriberClient>;
 export type Pulled = protos.google.pubsub.v1.IReceivedMessage;
@@ -19,7 +19,12 @@ export const once = (timeout = callTimeoutMs) => ({ timeout, retry: { retryCodes
 
 /** Asks for the settings of a subscription. Needs the permission `pubsub.subscriptions.get`. */
 export async function readSubscription({ service, name }: Subscriber): Promise<Subscription> {
-  const [subscription] = await service.getSubscription({ subscription: name }, { timeout: callTimeoutMs });
+  const request = { subscription: name };
+  // The client's own retries would make a wrong address look like silence.
+  const [subscription] = await service.getSubscription(request, once()).catch((error: unknown) => {
+    if (isUnreachable(error) || !hasStatus(error, "UNAVAILABLE", "UNKNOWN", "ABORTED")) throw error;
+    return service.getSubscription(request, { timeout: callTimeoutMs });
+  });
   return subscription;
 }
 

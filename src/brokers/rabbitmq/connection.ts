@@ -1,7 +1,9 @@
+import type { Duplex } from "node:stream";
 import { codeOf, ignore } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { refuseOption } from "../../util/options/refuse-option.ts";
-import { answerWithin } from "../../util/within.ts";
+import { closingSilentSockets } from "../../util/silent-sockets.ts";
+import { answerWithin, within } from "../../util/within.ts";
 import type { AmqplibChannel, AmqplibClosable, AmqplibConnection, RabbitmqClient } from "./amqplib.ts";
 
 export interface OpenChannel<Channel> {
@@ -13,6 +15,7 @@ export interface OpenChannel<Channel> {
 }
 
 const countTimeoutMs = 5_000;
+const closeTimeoutMs = 5_000;
 
 /** Throws `invalid-option` unless `client` is a function. */
 export function checkClient(client: unknown): void {
@@ -26,6 +29,7 @@ export class RabbitmqConnection {
   readonly #timeoutMs: number;
   readonly #onBlocked: (reason: string) => void;
   #current: Promise<AmqplibConnection> | undefined;
+  #connecting: AbortController | undefined;
   #lastError: Error | undefined;
   #blocked: string | undefined;
   #version: string | undefined;
@@ -103,14 +107,17 @@ export class RabbitmqConnection {
   async close(): Promise<void> {
     const last = this.#current;
     this.#current = this.#blocked = undefined;
-    await last?.then((connection) => connection.close()).catch(ignore);
+    this.#connecting?.abort();
+    await last?.then(disconnect).catch(ignore);
   }
 
   #connect(): Promise<AmqplibConnection> {
     // amqplib waits forever for a peer that accepts the connection and then stays silent, such as a proxy without its
     // broker.
-    const opening = Promise.resolve().then(this.#client).catch(explainReset);
+    const own = (this.#connecting = new AbortController());
+    const opening = closingSilentSockets(this.#client, own.signal).catch(explainReset);
     const answer = answerWithin(opening, this.#timeoutMs, "connecting", discard);
+    answer.catch(() => own.abort());
     const connecting = answer.then((connection) => {
       if (typeof connection?.createChannel !== "function") {
         refuseOption("client must return a connection of amqplib", connection);
@@ -181,7 +188,14 @@ function explainReset(error: unknown): never {
 /** Closes a connection that was made after its timeout. */
 async function discard(connection: AmqplibConnection): Promise<void> {
   connection.on("error", ignore);
-  await connection.close();
+  await disconnect(connection);
+}
+
+/** amqplib keeps its socket and its heartbeat until the broker confirms the end. */
+async function disconnect(connection: AmqplibConnection): Promise<void> {
+  if (await within(connection.close(), closeTimeoutMs)) return;
+  const { connection: inner } = connection as { connection?: { stream?: Partial<Duplex> } };
+  inner?.stream?.destroy?.(new Error("The broker did not confirm the end of the connection."));
 }
 
 function versionOf(connection: object): string | undefined {

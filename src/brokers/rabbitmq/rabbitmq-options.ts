@@ -72,7 +72,8 @@ export type RabbitmqSettings = RabbitmqOptions &
 const usualTiming: RabbitmqTiming = {
   answerTimeoutMs: 30_000,
   missingQueueMs: 60_000,
-  statisticsMs: 12_000,
+  // Less than the 10 seconds for which a service waits, so that an unsafe queue ends its start.
+  statisticsMs: 8_000,
   now: () => performance.now(),
 };
 

@@ -1,5 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import type { Source } from "../../inbox/source.ts";
+import { failedAs, failureNamed } from "../../inbox/start-failure.ts";
 import { sqsQueueFormat } from "../../message/formats/broker-format.ts";
 import { createItemReader } from "../../message/formats/read-items.ts";
 import { readQueueAttributes, type QueueAttributes } from "./queue-attributes.ts";
@@ -86,7 +87,8 @@ async function findAttributes(
   } catch (error) {
     const reason = errorName(error);
     if (!isDenied(reason)) {
-      throw new InboxError("source-failed", `${name} cannot be received from: ${errorAdvice(reason)}.`);
+      const text = `${name} cannot be received from: ${errorAdvice(reason)}.`;
+      throw failedAs(failureNamed(reason), new InboxError("source-failed", text));
     }
     warn(
       "sqs:GetQueueAttributes is not allowed, so the source does not know the queue's settings. It uses a visibility timeout of " +

@@ -6,20 +6,25 @@ import type { Relay } from "../../relay/create-relay.ts";
 import { onStopRequest } from "../../util/stop-request.ts";
 import { within } from "../../util/within.ts";
 import { Entrance, type Served } from "./entrance.ts";
+import type { SourceRoute } from "./source-route.ts";
 import { serviceHealth, type ServiceHealth } from "./service-health.ts";
 
 /** What a service runs, and how. See `StartOptions`. */
 export interface ServiceParts {
   /** The receivers of the routes with a webhook, by their paths. */
   readonly receivers: Readonly<Record<string, Served>>;
+  /** Functions that begin to make the sources, by the names of their routes. */
+  readonly sources: Readonly<Record<string, () => SourceRoute>>;
   /** Functions that start the other routes, by their names. */
-  readonly runs: Readonly<Record<string, () => Run | Work>>;
+  readonly workers: Readonly<Record<string, () => Work>>;
   readonly relay: Relay | undefined;
   /** `false`: no server. */
   readonly port: number | false;
   readonly host?: string | undefined;
   readonly drainMs?: number | undefined;
   readonly signals?: boolean | undefined;
+  /** Stops the service when it aborts, also during the start. */
+  readonly closed: AbortSignal;
   /** Called last, also after a failed start. */
   readonly close: () => Promise<unknown>;
 }
@@ -53,16 +58,19 @@ const defaultDrainMs = 2_000;
 /** The highest value of `drainMs`. */
 export const maxDrainMs = 3_600_000;
 
-/** A worker may be waiting for a locked table that requests do not need. */
-const workersStartMs = 10_000;
+/** How long the start waits for sources and workers. A broker may be silent, and a worker may wait for a table that requests do not need. */
+const startWaitMs = 10_000;
+/** For this part of that time nothing runs, so that a mistake in one source ends the start before other routes have read anything. */
+const makeWaitMs = 2_000;
 
 /**
  * Starts the relay, then the runs and workers, and then takes requests. Stops them in the opposite order. If a start fails, it stops
- * what has started and rejects. A broker that cannot be reached rejects `finished`.
+ * what has started and rejects. A silent broker only delays the start: see `SourceConnector`.
  */
 export async function startService(parts: ServiceParts): Promise<Service> {
-  const { receivers, runs, relay, port, host, signals = true, close } = parts;
+  const { receivers, workers, relay, port, host, signals = true, close } = parts;
   const running = new Map<string, Run | Work>();
+  const sources = new Map<string, SourceRoute>();
   const stopping = new AbortController();
   const stopAsked = new Promise((resolve) => stopping.signal.addEventListener("abort", resolve));
   const errors: unknown[] = [];
@@ -70,6 +78,7 @@ export async function startService(parts: ServiceParts): Promise<Service> {
   const health = (): Promise<ServiceHealth> => serviceHealth(running, relay, stopping.signal);
   const entrance = new Entrance(receivers, health);
   let drainMs = parts.drainMs;
+  let isReady = false;
 
   function onSignal(signal: NodeJS.Signals): void {
     const isBalanced = entrance.port !== undefined && Object.keys(receivers).length > 0;
@@ -86,13 +95,34 @@ export async function startService(parts: ServiceParts): Promise<Service> {
     void part.finished.catch(fail).then(askToStop);
   }
 
+  const waitFor = (all: readonly Promise<void>[], ms: number): Promise<boolean> =>
+    within(Promise.race([Promise.all(all), stopAsked]), ms);
+
   async function start(): Promise<void> {
+    if (parts.closed.aborted) return askToStop();
+    parts.closed.addEventListener("abort", askToStop);
+    const beganAt = performance.now();
+    for (const [name, make] of Object.entries(parts.sources)) sources.set(name, make());
+    const routes = [...sources.values()];
+    await waitFor(
+      routes.map(({ made }) => made),
+      makeWaitMs,
+    );
+    const leftMs = startWaitMs - Math.min(makeWaitMs, performance.now() - beganAt);
+    if (stopping.signal.aborted) return;
     await relay?.start();
     if (stopping.signal.aborted) return;
     for (const [path, { route }] of Object.entries(receivers)) begin(path, route.work());
-    for (const [name, run] of Object.entries(runs)) begin(name, run());
+    for (const [name, work] of Object.entries(workers)) begin(name, work());
+    for (const [name, route] of sources) {
+      route.begin();
+      begin(name, route);
+    }
     // Requests may fill the pool, and a worker that gets no connection while it starts would end the service.
-    await within(Promise.race([Promise.all([...running.values()].map(startOf)), stopAsked]), workersStartMs);
+    await waitFor([...[...running.values()].map(startOf), ...routes.map(({ ready }) => ready)], leftMs);
+    if (stopping.signal.aborted) return;
+    for (const route of routes) route.endWait(startWaitMs);
+    isReady = true;
     if (port !== false) await entrance.listen(port, host);
   }
 
@@ -102,12 +132,13 @@ export async function startService(parts: ServiceParts): Promise<Service> {
 
   async function stopReceivers(): Promise<void> {
     // Their workers go on meanwhile, because a receiver stores a webhook only for a worker.
-    if (drainMs) await entrance.drain(drainMs);
+    if (drainMs && isReady) await entrance.drain(drainMs);
     await Promise.all([entrance.close(), stopParts(receivers)]);
   }
 
   async function stop(): Promise<void> {
-    await Promise.all([stopReceivers(), stopParts(runs)]);
+    const stopSources = [...sources.values()].map((route) => route.stop().catch(ignore));
+    await Promise.all([stopReceivers(), stopParts(workers), ...stopSources]);
     // The relay goes on until here, so that it sends what the last handlers have asked for.
     await relay?.stop().catch(fail);
     await close().catch(fail);

@@ -34,6 +34,11 @@ import {
 import { giveTask, takeTask } from "../../../src/store/retention/task-lease.ts";
 import { measureLedger } from "../../../src/store/retention/measure-ledger.ts";
 import { loadBookmark } from "../../../src/store/sources/bookmark.ts";
+import {
+  listUnavailable,
+  reportUnavailable,
+  withdrawUnavailable,
+} from "../../../src/store/sources/unavailable.ts";
 import { othersWork, reportBacklog, withdrawBacklog } from "../../../src/store/sources/backlog.ts";
 import { reportProgress, leaveSource } from "../../../src/store/sources/progress.ts";
 import { endSource } from "../../../src/store/sources/retire-source.ts";
@@ -328,6 +333,9 @@ export const peopleOperations: Operations = {
     await admin.stuck();
     await othersWork(store, reader);
     await withdrawBacklog(store, reader);
+    await reportUnavailable(store, { ...reader, route: "r", isRefused: true, error: "No queue." });
+    await listUnavailable(store);
+    await withdrawUnavailable(store, { ...reader, route: "r" });
     await leaveSource(store, reader);
     const ended = await endSource(store, "stock", "s");
     await reportProgress(store, { ...reader, source: "" }, { behindMs: 0, everyMs: 1_000 });
