@@ -51,7 +51,7 @@ test("SIGINT once finishes what is in hand, and the next run does the rest", asy
   assert.equal(summary.stopped, true);
   assert.ok(summary.applied >= 50 && summary.applied < 1_500, `${summary.applied} applied`);
   assert.equal(await run.total(), summary.applied);
-  assert.match(stderr, /Once more stops at once/);
+  assert.match(stderr, /Once more, after a second, stops at once/);
 
   const rest = await run.run("credit", "--source", path);
   assert.equal(rest.code, 0, rest.stderr);
