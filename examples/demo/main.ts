@@ -1,5 +1,6 @@
 // `npm run demo` shows in half a minute what an inbox is for. Read consumer.ts first.
 import { parseArgs } from "node:util";
+import { onStopRequest } from "../../src/util/stop-request.ts";
 import { demo } from "./demo.ts";
 import { paintFor } from "./paint.ts";
 import { money, type DemoResult } from "./result.ts";
@@ -19,11 +20,11 @@ async function main(args: string[]): Promise<number> {
   // Progress goes to stderr, so that stdout holds the result only.
   const view = createView(process.stderr, process.env, paintFor(process.stderr, process.env));
   const interrupt = new AbortController();
-  // The first Ctrl-C stops cleanly, the second at once.
-  process.on("SIGINT", () => {
-    if (interrupt.signal.aborted) process.exit(130);
-    interrupt.abort(new Error("Interrupted."));
-  });
+  // The first Ctrl-C stops cleanly, and a later one at once.
+  onStopRequest(
+    () => interrupt.abort(new Error("Interrupted.")),
+    () => process.exit(130),
+  );
   let result: DemoResult;
   try {
     result = await demo({

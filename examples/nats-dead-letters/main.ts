@@ -25,7 +25,7 @@ await manager.consumers.add(advisories, { durable_name: "accounting", ack_policy
 
 const consumer = await jetstream(connection).consumers.get(advisories, "accounting");
 const received = await consumer.consume();
-process.once("SIGTERM", () => received.stop());
+process.on("SIGTERM", () => received.stop());
 for await (const advisory of received) {
   const { stream_seq } = advisory.json<{ stream_seq: number }>();
   const dead = await manager.streams.getMessage(stream, { seq: stream_seq });

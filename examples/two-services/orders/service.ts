@@ -59,4 +59,6 @@ const server = createServer((request, response) => {
 });
 server.listen(Number(process.env["ORDERS_PORT"]), "127.0.0.1");
 
-process.once("SIGTERM", () => server.close(() => void pool.end()));
+server.once("close", () => void pool.end());
+// Not `once`: under `npm start`, the signal may come twice.
+process.on("SIGTERM", () => server.listening && server.close());

@@ -30,7 +30,7 @@ const server = createServer((request, response) => {
 });
 server.listen(Number(process.env["RECEIPTS_PORT"]), "127.0.0.1");
 
-process.once("SIGTERM", () => {
+process.on("SIGTERM", () => {
   server.close();
   server.closeIdleConnections();
 });
