@@ -48,7 +48,7 @@ export interface StartOptions {
    */
   readonly drainMs?: number | undefined;
   /**
-   * Whether SIGTERM and SIGINT stop the service. A second signal ends the process at once. Default true.
+   * Whether SIGTERM and SIGINT stop the service. Another signal, over a second later, ends the process at once. Default true.
    *
    * @remarks
    * To handle the signals yourself, set it to `false`, and call `service.stop()`.
