@@ -17,11 +17,15 @@ import { Sharing } from "./sharing/sharing.ts";
 import { watchIds } from "./report/watch-ids.ts";
 import { HandlerBreakers } from "./breaker/handler-breaker.ts";
 import { Pause } from "./worker/pause.ts";
-import type { LaneContext, Role } from "./lane-context.ts";
+import type { LaneContext } from "./lane-context.ts";
 import type { Share } from "./share.ts";
 
 /** Checks the options, and makes the context for calls such as `process`: what fails is answered to the caller. */
-export function createContext(options: SchemaOptions, role: Role, share: Share): LaneContext {
+export function createContext(
+  options: SchemaOptions,
+  { role, outage }: Pick<LaneContext, "role" | "outage">,
+  share: Share,
+): LaneContext {
   const settings = settingsFrom(options);
   const { consumer } = options;
   const store = storeWith(options.store, settings.orm, (text) => settings.log.warnOnce(text));
@@ -54,6 +58,7 @@ export function createContext(options: SchemaOptions, role: Role, share: Share):
     recent: new RecentOutcomes(),
     keeper: undefined,
     upkeep,
+    outage,
     tally,
     ids,
     async waitForStore() {

@@ -1,7 +1,9 @@
 // The first step of a message's path: it arrives from a webhook, a source, a call or the waiting queue.
+import { OutageWatch } from "../doctor/outage-watch.ts";
+import { createLog } from "../observe/log.ts";
 import { isJoinedClient } from "../orm/joined-client.ts";
 import { openWatch } from "../store/built-work.ts";
-import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { homeStore, isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { pastHandlers } from "../store/past-handlers.ts";
 import { hint } from "../store/queue/hints.ts";
 import { acceptInTransaction } from "./calls/accept-in-transaction.ts";
@@ -41,18 +43,31 @@ import { createWorker as createOrdinaryWorker } from "./worker/worker.ts";
 export function createEngine(options: EngineOptions, share: Share = createShare()): RouteEngine {
   const { store } = options;
   const wanted = share("wanted keys", () => new WantedKeys());
-  const own: SchemaParts = { role: "own", share, laneLimit: laneLimitOf(options, share, wanted) };
+  const outage = outageOf(share, options);
+  const own: SchemaParts = { role: "own", share, outage, laneLimit: laneLimitOf(options, share, wanted) };
   const engine = isSchemaStores(store)
     ? schemasEngine({ ...options, store }, share, (ofSchema, { role, createWorker }) =>
         // The handlers of a stand-in wait for those of the tenants, so they take none of the route's lanes.
         role === "own"
           ? engineInSchema(ofSchema, own)
-          : engineInSchema(ofSchema, { role, createWorker, share: role === "home" ? share : createShare() }),
+          : engineInSchema(ofSchema, {
+              role,
+              createWorker,
+              outage,
+              share: role === "home" ? share : createShare(),
+            }),
       )
     : engineInSchema({ ...options, store }, own).engine;
   void warnWithoutAsyncStacks(engine.log);
   return watchNestedCalls(engine);
 }
+
+/** Returns the watch that the routes and the relay of a consumer share. */
+export const outageOf = (
+  share: Share,
+  { store, consumer, logger }: Pick<EngineOptions, "store" | "consumer" | "logger">,
+): OutageWatch =>
+  share("outage", () => new OutageWatch(store, consumer, createLog(logger, homeStore(store).sealer.seals)));
 
 function laneLimitOf(
   { store, lanes, route, orm }: EngineOptions,
@@ -87,14 +102,15 @@ function told<T>(answer: Promise<T>): Promise<T> {
 
 interface SchemaParts extends Purpose {
   readonly share: Share;
+  readonly outage: OutageWatch;
   readonly laneLimit?: LaneLimit;
 }
 
 function engineInSchema(
   options: SchemaOptions,
-  { role, share, laneLimit, createWorker = createOrdinaryWorker }: SchemaParts,
+  { role, share, outage, laneLimit, createWorker = createOrdinaryWorker }: SchemaParts,
 ): SchemaEngine {
-  const made = createContext(options, role, share);
+  const made = createContext(options, { role, outage }, share);
   const { settings, upkeep, breakers } = made;
   const { consumer, route } = options;
   const context = { ...made, store: laneLimit?.around(made.store, settings.handlerTimeoutMs) ?? made.store };

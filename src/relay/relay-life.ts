@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { OutageWatch } from "../doctor/outage-watch.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import type { ScheduledCall } from "../queue/scheduled-call.ts";
 import { lastPosition, waits } from "../store/queue/waits.ts";
@@ -37,6 +38,7 @@ export interface RelayLifeParts {
   readonly stores: () => Promise<readonly Store[]>;
   /** The `ownQueue` of each destination. */
   readonly queues: readonly string[];
+  readonly outage: OutageWatch;
 }
 
 const lookEveryMs = 20;
@@ -45,13 +47,16 @@ const lookEveryMs = 20;
 export function relayLife(parts: RelayLifeParts): RelayLife {
   let started: Promise<void> | undefined;
   let stopped: Promise<void> | undefined;
+  let leaveOutage: () => void = ignore;
 
   /** The scheduled calls that are running. */
   const calls = new Map<AbortController, Promise<void>>();
 
   function once(call: ScheduledCall): Promise<void> {
     const stopping = new AbortController();
+    const leave = parts.outage.use();
     const sent = call.inTime(parts.once(call, stopping.signal)).finally(() => {
+      leave();
       stopping.abort();
       calls.delete(stopping);
     });
@@ -63,7 +68,8 @@ export function relayLife(parts: RelayLifeParts): RelayLife {
     for (const stopping of calls.keys()) stopping.abort();
     if (calls.size > 0) await Promise.allSettled(calls.values());
     // A relay that is still starting comes up first, so that all of it is stopped.
-    if (started !== undefined) await (stopped ??= started.then(parts.stop, ignore));
+    if (started !== undefined)
+      await (stopped ??= started.then(parts.stop, ignore).finally(() => leaveOutage()));
   }
 
   async function drained(store: Store): Promise<void> {
@@ -77,11 +83,14 @@ export function relayLife(parts: RelayLifeParts): RelayLife {
     async start(options = {}) {
       if (stopped !== undefined) throw invalidOption("This relay was stopped, and cannot start again.");
       if (options.call !== undefined) return once(options.call);
-      await (started ??= parts.start().catch((error: unknown) => {
-        started = undefined;
-        stopped = undefined;
-        throw error;
-      }));
+      await (started ??= parts.start().then(
+        () => void (leaveOutage = parts.outage.use()),
+        (error: unknown) => {
+          started = undefined;
+          stopped = undefined;
+          throw error;
+        },
+      ));
       if (options.untilDrained !== true) return;
       try {
         for (const store of await parts.stores()) await drained(store);

@@ -16,7 +16,7 @@ import type { Store } from "../store/store.ts";
 import { noteSchedule } from "../store/workers/schedule.ts";
 import { inTurns } from "../util/in-turns.ts";
 import { tuned, tuning } from "../util/tuning.ts";
-import type { RelayOptions } from "./create-relay.ts";
+import type { RelayOptions, WatchedRelayOptions } from "./create-relay.ts";
 import { reportRegularly, withProblem, type DestinationHealth } from "./destination-health.ts";
 import { destinationSettings } from "./destination-settings.ts";
 import type { Destination } from "./destination.ts";
@@ -31,7 +31,7 @@ import { sumHealths } from "./sum-healths.ts";
 
 export interface RelayOnceParts {
   readonly limits: RelayLimits;
-  readonly options: RelayOptions;
+  readonly options: WatchedRelayOptions;
   /** The stores of all schemas that the relay serves. */
   readonly stores: () => Promise<readonly Store[]>;
   /** With many schemas: a logger that names the schema. */
@@ -135,6 +135,7 @@ export class RelayOnce {
     await finishDecisions(store, stopping);
     let turns = await nextTurns(store, producer, destinations);
     let backlogs = await readBacklogs(store, queues);
+    await options.outage.answered();
     let relay: RelayParts | undefined;
     if (backlogs.some(({ dueInMs }) => dueInMs === 0)) {
       // A scheduled call has no stream to wait for.

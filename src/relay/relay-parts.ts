@@ -11,7 +11,7 @@ import { resultRoutesOf } from "../store/history/destination-history.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { destinationQueue, relayQueue } from "../store/queue/queue-name.ts";
 import { onlyPauses, reportDestinations, type ReportAnswer } from "../store/workers/report.ts";
-import type { RelayOptions } from "./create-relay.ts";
+import type { WatchedRelayOptions } from "./create-relay.ts";
 import { withProblem, type DestinationHealth } from "./destination-health.ts";
 import { destinationSettings } from "./destination-settings.ts";
 import { DestinationWorker } from "./destination-worker.ts";
@@ -38,7 +38,7 @@ export interface RelayParts {
 /** Checks the destinations and makes the parts. Starts nothing. */
 export function relayParts(
   limits: RelayLimits,
-  options: RelayOptions,
+  options: WatchedRelayOptions,
   { store, asked }: Pick<RelayContext, "store" | "asked">,
 ): RelayParts {
   const { workerLeaseMs: leaseMs = 10_000, stopTimeoutMs = 10_000, maxCrashes = 3 } = options;
@@ -46,7 +46,13 @@ export function relayParts(
   const log = createLog(options.logger, store.sealer.seals);
   const { producer, failureRoutes, onProblem } = options;
   const queues = names.map((name) => ownQueue(name, producer));
-  const watch = new StoreWatch(store, log, names.map(destinationQueue));
+  const home = isSchemaStores(options.store) ? options.store.home : store;
+  const watch = new StoreWatch(store, {
+    log,
+    queues: names.map(destinationQueue),
+    outage: options.outage,
+    isTenant: store.schema !== home.schema,
+  });
   const alarm = onProblem && new Alarm({ store, onProblem, log });
   const pace = new PollPace(store, limits, producer);
   // Shorter than the leases of slots: when the slots of a dead relay are free, the others know that it is dead.
@@ -60,7 +66,6 @@ export function relayParts(
     maxCrashes,
     onError: watch.failed,
   });
-  const home = isSchemaStores(options.store) ? options.store.home : store;
   const context: RelayContext = {
     store,
     producer,

@@ -9,7 +9,7 @@ import { doesNotAnswer } from "../store/many-schemas/silent-schemas.ts";
 import type { Backlog } from "../store/queue/backlog.ts";
 import type { Store } from "../store/store.ts";
 import { within } from "../util/within.ts";
-import type { Relay, RelayOptions } from "./create-relay.ts";
+import type { Relay, RelayOptions, WatchedRelayOptions } from "./create-relay.ts";
 import { withProblem } from "./destination-health.ts";
 import { watchLiftedPauses } from "./lifted-pauses.ts";
 import type { RelayLimits } from "./limits.ts";
@@ -24,7 +24,11 @@ const scanMs = 2_000;
 const lastAnswersMs = 2_000;
 
 /** Sends the effects of many schemas. One poller finds those that have any. */
-export function relaySchemas(limits: RelayLimits, options: RelayOptions, tenants: SchemaStores): Relay {
+export function relaySchemas(
+  limits: RelayLimits,
+  options: WatchedRelayOptions,
+  tenants: SchemaStores,
+): Relay {
   // The home schema has the dead letters of messages that belong to no other schema.
   const stores: SchemaStores = {
     ...tenants,
@@ -56,12 +60,13 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, tenants
   function begin(schemas: readonly string[]): void {
     endLiftedPauses();
     listed = new Set(schemas);
-    for (const [schema, { relay }] of relays) if (!listed.has(schema)) relay.parts.context.watch.works();
+    for (const [schema, { relay }] of relays) if (!listed.has(schema)) relay.parts.context.watch.forget();
     for (const schema of unseen.keys()) if (!listed.has(schema)) unseen.delete(schema);
   }
 
   async function visit(schema: string, backlogs: readonly Backlog[]): Promise<void> {
     unseen.delete(schema);
+    void options.outage.answered();
     if (!relays.has(schema)) {
       if (backlogs.every(({ dueInMs }) => dueInMs === undefined)) return;
       const cuttable = cuttableStore(stores.storeOf(schema));
@@ -80,7 +85,9 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, tenants
     const text = `Could not look for effects in schema "${schema}": ${log.textOf(error)}`;
     if (known === undefined) {
       unseen.set(schema, text);
-      return log.repeated("warn", "look", text);
+      return void options.outage.failed(error, schema).then(() => {
+        if (options.outage.problem === undefined) log.repeated("warn", "look", text);
+      });
     }
     // Its statements may hang, and other schemas need their connections.
     known.cut();
@@ -120,7 +127,14 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, tenants
   }
 
   return {
-    ...relayLife({ start, stop, once: calls.send, stores: all, queues: blank.queues }),
+    ...relayLife({
+      start,
+      stop,
+      once: calls.send,
+      stores: all,
+      queues: blank.queues,
+      outage: options.outage,
+    }),
     hurry: () => workers().forEach((worker) => worker.hurry()),
     health,
   };

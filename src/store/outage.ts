@@ -14,3 +14,7 @@ export const isOutage = (link: unknown): boolean =>
 
 /** Whether the database itself is away, so that other work would fail too. The inbox and the relay both go by this. */
 export const isStoreAway = (error: unknown): boolean => [...causes(error)].some(isOutage);
+
+/** Whether the server answers, but is read-only or lacks something, such as disk space or connections. Some writes may still succeed. */
+export const refusesWrites = (error: unknown): boolean =>
+  causes(error).some((link) => /^(25006|53...|58...)$/.test(codeOf(link)));

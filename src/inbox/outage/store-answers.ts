@@ -10,6 +10,8 @@ import type { LaneContext } from "../lane-context.ts";
  */
 export async function isOwnStoreAway(context: LaneContext, error: unknown): Promise<boolean> {
   if (!isStoreAway(error)) return false;
+  // A full disk may first show in a handler's table.
+  void context.outage.suspect();
   // A call that the handler has made uses another connection.
   if (!hasCode(error, "deliver-again") && causes(error).some((link) => link instanceof InboxError))
     return true;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
-import { publish } from "../../observe/events.ts";
+import { within } from "../../util/within.ts";
 import { isPoolBusy } from "../../store/drivers/pool-busy.ts";
 import { isPoolFull } from "../../store/full-pool.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -17,16 +17,22 @@ export interface StoreWatch {
 }
 
 const delays: Delays = { delayMs: 50, factor: 2, maxDelayMs: 5_000, jitter: 0.5 };
+/** How long the lanes wait for the end of the outage to be reported. A run may end right after them. */
+const reportMs = 1_000;
 
 /**
  * Asks the database for all lanes, with growing pauses, until it answers or `stop` is aborted. Lanes that
- * wait take no new messages, so the source slows down by itself and no attempt is used up.
+ * wait take no new messages, so the source slows down by itself and no attempt is used up. `OutageWatch` reports the outage.
  */
 export function createStoreWatch(
-  { store, name, settings, afterOutage }: Pick<LaneContext, "store" | "name" | "settings" | "afterOutage">,
+  {
+    store,
+    outage,
+    settings,
+    afterOutage,
+  }: Pick<LaneContext, "store" | "outage" | "settings" | "afterOutage">,
   stop: AbortSignal,
 ): StoreWatch {
-  const { consumer } = name;
   let probing: Promise<boolean> | undefined;
   let failures = 0;
   let backAt = -Infinity;
@@ -40,24 +46,27 @@ export function createStoreWatch(
     const isFull = isPoolFull(store, error);
     if (isFull !== false && (await isFull)) return logBusy(error);
     isOutage = true;
-    publish("store", { consumer, state: "away", error });
-    settings.log.warn(`The database does not answer. Waiting for it: ${settings.log.textOf(error)}`);
+    void outage.failed(error, store.schema);
   }
 
   async function probe(error: unknown): Promise<boolean> {
     // It may answer us and still refuse an ORM, which has connections of its own. Then the pauses go on growing.
     if (performance.now() - backAt > 1_000) failures = 0;
+    let wasReported = false;
     do {
       if (!isOutage) await report(error);
-      await sleep(delayAfter(delays, ++failures, Math.random), undefined, { signal: stop }).catch(
-        () => undefined,
-      );
+      else void outage.suspect();
+      const { ended } = outage;
+      wasReported ||= ended !== undefined;
+      const signal = ended === undefined ? stop : AbortSignal.any([stop, ended]);
+      await sleep(delayAfter(delays, ++failures, Math.random), undefined, { signal }).catch(() => undefined);
       // Before the lanes go on: it may be another server, which lacks the last commits.
       if (!stop.aborted && (await storeAnswers(store)) && (await afterOutage())) {
+        const probed = outage.answered();
+        if (isOutage && !wasReported && outage.problem === undefined)
+          settings.log.failed("statement", "A statement failed, and is tried again", error);
+        if (probed !== undefined) await within(probed, reportMs);
         backAt = performance.now();
-        if (!isOutage) return true;
-        publish("store", { consumer, state: "back", error: undefined });
-        settings.log.warn("The database is back.");
         return true;
       }
     } while (!stop.aborted);

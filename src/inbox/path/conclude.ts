@@ -26,7 +26,13 @@ export async function conclude(context: LaneContext, first: Step): Promise<reado
 }
 
 async function advance(context: LaneContext, step: Step): Promise<Recorded> {
-  if ("trouble" in step) return { step: decide(step) };
+  if ("trouble" in step) {
+    const verdict = decide(step);
+    // After a lost connection, the error may be the handler's own.
+    if (verdict.verdict === "wait-for-store" && step.trouble !== "connection-lost")
+      void context.outage.failed(verdict.error, context.store.schema);
+    return { step: verdict };
+  }
   try {
     return "at" in step ? { step: await examine(context, step) } : await record(context, step);
   } catch (error) {

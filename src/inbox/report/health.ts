@@ -19,7 +19,7 @@ export interface Health {
    * `ok`: messages are processed, or there are none. `failing`: a handler fails for one message after another, or
    * at most one in ten of the consumer's last 100 messages was applied. While other processes apply messages, three new messages
    * must have failed in this one. `stalled`: messages wait, and none was
-   * settled for `stalledAfterMs`. `store-away`: the database does not answer, or a table stays locked. `ended`: the run is over.
+   * settled for `stalledAfterMs`. `store-away`: the database does not answer or refuses writes, or a table stays locked. `ended`: the run is over.
    */
   readonly status: "ok" | "failing" | "stalled" | "store-away" | "ended";
   /** Whether someone has paused the consumer. `status` stays `ok` then, so that nothing restarts the process. */

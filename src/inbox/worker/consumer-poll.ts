@@ -104,6 +104,7 @@ export class ConsumerPoll {
     const { dueInMs, hasUnread, tickInMs } = look;
     pause.note(look, askedAt);
     if (this.#isStopped) return undefined;
+    void context.outage.answered();
     // Not awaited, because a locked row or a slow key service must not hold up the other routes.
     if (ticker !== undefined)
       this.#serving ??= this.#serve(ticker, look).finally(() => (this.#serving = undefined));
@@ -127,7 +128,8 @@ export class ConsumerPoll {
       const ticks = await serveTicks(ticker, look, (route) => workerOf(route)?.context.pause.isOn === false);
       for (const tick of ticks) workerOf(tick.route)?.offerTick(tick);
     } catch (error) {
-      if (this.#isStopped || isStoreAway(error)) return;
+      if (this.#isStopped) return;
+      if (isStoreAway(error)) return context.outage.failed(error, context.store.schema);
       context.settings.log.failed("ticks", "Could not store the ticks of a schedule", error, "error");
     }
   }

@@ -108,6 +108,8 @@ export class ConsumerWatch {
       this.#started = undefined;
       throw error;
     }
+    // A scheduled call has no poll.
+    await this.#context.outage.answered();
     const report = (): Promise<void> => this.report.update();
     if (this.polls)
       this.#poll = new ConsumerPoll({
@@ -128,8 +130,8 @@ export class ConsumerWatch {
   #onError(error: unknown): void {
     if (hasCode(error, "consumer-retired"))
       return this.#workers.forEach((worker) => worker.retire(error as InboxError));
-    // If the database is away, the lanes log that.
-    if (isStoreAway(error)) return;
+    // In an idle service, the heartbeat is the only write.
+    if (isStoreAway(error)) return void this.#context.outage.failed(error, this.#context.store.schema);
     this.#context.settings.log.failed("worker", "The worker's own row was not updated", error);
   }
 }

@@ -182,6 +182,7 @@ export function createWorker({
   };
   let stopListening: (() => void) | undefined;
   let forget: () => void = ignore;
+  let leaveOutage: () => void = ignore;
   let retired: InboxError | undefined;
   const makeWatch = (polls: boolean): ConsumerWatch =>
     new ConsumerWatch(context, { leaseMs, polls, ticking: polls ? tickingOf(share) : undefined });
@@ -312,6 +313,7 @@ export function createWorker({
     async start() {
       leavePool = ofPool.reserve();
       if (host !== undefined) return context.pause.load(servers.learning()).then(() => feed.start());
+      leaveOutage = context.outage.use();
       forget = wakers.add(
         () => watch.hint(),
         (stored) => feed.offer(stored),
@@ -338,7 +340,10 @@ export function createWorker({
     wake: () => feed.wake(),
     pendingInHand: () => feed.inHand,
     trouble: () => ({
-      ...troubleIn(context, outages.isOutage()),
+      ...troubleIn(
+        context,
+        outages.isOutage() || (host === undefined && context.outage.problem !== undefined),
+      ),
       transactions: context.sharing.health(),
     }),
     listening: () => stopListening !== undefined && watch.isListening,
@@ -364,6 +369,7 @@ export function createWorker({
     async close() {
       stop();
       forget();
+      leaveOutage();
       leavePool();
       stopListening?.();
       stopListening = undefined;

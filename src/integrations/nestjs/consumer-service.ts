@@ -101,14 +101,13 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
 
   /**
    * For a health check of `@nestjs/terminus`: whether the routes and destinations of this process make progress.
-   * It is `down` if the database does not respond, or while the consumer is stopped. It is `degraded` if messages or effects fail or wait
-   * too long, and Terminus then still responds with 200.
+   * It is `down` only while the consumer is stopped. It is `degraded` during an outage of the database, or if messages or effects fail or
+   * wait too long. Terminus then still responds with 200, because a restart would not help.
    */
   async health(key: string = this.consumer.name): Promise<ConsumerHealth> {
     const { status: own = "ok", runs = {} } = (await this.#service?.health()) ?? {};
     const routes = Object.fromEntries(Object.entries(runs).map(([name, run]) => [name, run.status]));
-    const isDown = own === "stopping" || Object.values(routes).includes("store-away");
-    const status: string = isDown ? "down" : own === "ok" ? "up" : "degraded";
+    const status: string = own === "stopping" ? "down" : own === "ok" ? "up" : "degraded";
     return { [key]: { status: status as "up", routes } };
   }
 

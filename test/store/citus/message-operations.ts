@@ -23,6 +23,7 @@ import { loadUsualIds, saveUsualIds } from "../../../src/store/sources/usual-ids
 import { LogNotes } from "../../../src/store/logs/settled-records.ts";
 import { markEnd, takeLog } from "../../../src/store/logs/take-log.ts";
 import { ping } from "../../../src/store/ping.ts";
+import { probeWrite } from "../../../src/store/probe-write.ts";
 import { destinationQueue } from "../../../src/store/queue/queue-name.ts";
 import { acceptHoldingKeys } from "../../../src/store/queue/accept.ts";
 import { readBacklogs } from "../../../src/store/queue/backlog.ts";
@@ -360,6 +361,7 @@ export const messageOperations: Operations = {
   },
   "look at a schema": async ({ store }) => {
     await ping(store);
+    await probeWrite(store);
     const backlogs = await readBacklogs(store, ["accounting", ">mail"]);
     return backlogs.map(({ dueInMs, ...backlog }) => ({ ...backlog, isDue: dueInMs === 0 }));
   },
