@@ -28,6 +28,8 @@ const restMs = 2_000;
 export class OutageWatch {
   /** Whether `relay-store` is published too. */
   hasRelay = false;
+  /** When the last outage ended, by `performance.now()`. */
+  endedAt = -Infinity;
   readonly #stores: Store | SchemaStores;
   readonly #home: Store;
   readonly #consumer: string;
@@ -138,6 +140,7 @@ export class OutageWatch {
     if (outage === undefined) return;
     this.#outage = undefined;
     this.#refusedIn = undefined;
+    this.endedAt = performance.now();
     this.#publish("back", undefined);
     this.#log.warn("The database is back.");
     outage.end.abort();

@@ -55,7 +55,7 @@ export function createContext(
     dropped: new DroppedWork(settings),
     lastClaim: { keysParked: false },
     sharing: new Sharing(settings, pace, keyOwners),
-    recent: new RecentOutcomes(),
+    recent: new RecentOutcomes(undefined, () => outage.endedAt),
     keeper: undefined,
     upkeep,
     outage,

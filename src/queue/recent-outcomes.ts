@@ -34,6 +34,7 @@ const ownSuccessMs = 1_000;
  */
 export class RecentOutcomes {
   readonly #now: () => number;
+  readonly #countsFrom: () => number;
   #recent: Tried[] = [];
   #lastError: Error | undefined;
   #failedAt = -Infinity;
@@ -43,7 +44,9 @@ export class RecentOutcomes {
   /** When this process started, or a new message last failed in it. An earlier success may be that of the previous release. */
   #suspectSince: number;
 
-  constructor(now = (): number => performance.now()) {
+  /** `countsFrom`: the time before which no outcome counts, such as the end of a database outage. */
+  constructor(now = (): number => performance.now(), countsFrom = (): number => -Infinity) {
+    this.#countsFrom = countsFrom;
     this.#now = now;
     this.#suspectSince = now();
   }
@@ -156,7 +159,7 @@ export class RecentOutcomes {
 
   /** Whether messages fail in this process, and at most this part of them was applied. */
   #failsHere(atMost: number): boolean {
-    const oldest = this.#now() - maxAgeMs;
+    const oldest = Math.max(this.#now() - maxAgeMs, this.#countsFrom());
     this.#recent = this.#recent.filter(({ at }) => at > oldest);
     const failures = this.failures();
     this.#forgetError();

@@ -34,7 +34,7 @@ async function start(t: TestContext, name: string, { url, schema, handler = send
     schema,
     logger,
     routes: {
-      hooks: { format, webhook: { path: "/hooks", verify: false }, handler },
+      hooks: { format, webhook: { path: "/hooks", verify: false, keepFailed: true }, handler },
       second: { handler, source: source && (() => source) },
       third: { handler },
     },
@@ -63,7 +63,7 @@ async function start(t: TestContext, name: string, { url, schema, handler = send
     assert.deepEqual(events, ["away", "back"]);
     assert.deepEqual(lines(), [beginning, "is back"]);
   }
-  return { events, lines, health, post, endsOnce };
+  return { service, events, lines, health, post, endsOnce };
 }
 
 /** Refuses inserts into these tables as a full disk does, and counts the probes in the sequence `probes`. Heartbeats still work. */
@@ -157,19 +157,18 @@ describe("an outage has one beginning and one end", { concurrency: true }, () =>
       assert.deepEqual([it.events, it.lines(), await it.health()], [[], [], "ok"]);
     });
 
-  test("/health does not wait for a question that stays open", async (t) => {
-    const lag = Promise.withResolvers<number>();
-    let asked = 0;
+  test("health does not wait for a silent broker, and a late answer counts for the next check", async (t) => {
+    let lag = Promise.withResolvers<number>();
     const done = async (): Promise<void> => undefined;
     const source = { name: "silent", start: done, settle: done, stop: done, close: done };
     const it = await start(t, "silent", {
       ...(await inboxDatabase(t)),
-      source: { ...source, lag: () => (asked++, lag.promise) },
+      source: { ...source, lag: () => lag.promise },
     });
-    await it.health();
-    const before = asked;
-    await it.health();
-    assert.equal(asked, before, "the first question is still open");
+    assert.equal(await it.health(), "ok");
+    lag.resolve(7);
+    lag = Promise.withResolvers();
+    assert.partialDeepStrictEqual((await it.service.health()).runs["second"], { lag: 7 });
     lag.resolve(0);
   });
 });

@@ -4,6 +4,7 @@ import { errorToStore, oneLine, withoutSecrets } from "../../message/error-text.
 import type { Message } from "../../message/message.ts";
 import { showValue } from "../../util/show-value.ts";
 import { errorShape } from "../../store/error-shape.ts";
+import { isStoreAway } from "../../store/outage.ts";
 import { listened, publish } from "../../observe/events.ts";
 import { placeOf } from "../../observe/place-of.ts";
 import { namesOf } from "../../observe/reason.ts";
@@ -127,6 +128,8 @@ function logFailure(
     log.repeated("error", kind, `${line}${inRoute(context)}. See: ${command}`);
   }
   if (item !== undefined && isAnsweredNo(item, error)) return;
+  // The outage has been reported, and says nothing about the handler.
+  if (context.outage.problem !== undefined && isStoreAway(error)) return;
   const arrival = pending === undefined ? "new" : pending.attempts > 0 ? "retry" : "stored";
   // A conflict is a second message with the id of one that may be applied.
   if (!context.recent.failed(outcome === "conflict" ? undefined : message, error, arrival)) return;
