@@ -22,7 +22,7 @@ const sources: Record<string, NonNullable<RouteDefinition["source"]>> = {
       groupId: "billing",
     }),
   rabbitmq: (route) => rabbitmq({ ...route, client: () => connectRabbitmq(address), queue: "payments" }),
-  async nats({ onClose, ...route }) {
+  async nats(route, { onClose }) {
     const connection = await connectNats({ servers: address, maxReconnectAttempts: -1 });
     onClose(() => connection.close());
     return nats({ ...route, jetstream: jetstream(connection), stream: "payments", consumer: "billing" });
