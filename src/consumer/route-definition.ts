@@ -45,7 +45,10 @@ export interface ForSource {
   readonly tenant: string | undefined;
 }
 
-/** Makes the source of a route. It is called when the route starts, and never by an import or by a command that reads no broker. */
+/**
+ * Makes the source of a route. It is called when the route starts, and never by an import or by a command that reads no broker. While a
+ * service cannot start the source, it calls this again for each try, after it has called what the last try passed to `onClose`.
+ */
 export type MakeSource = (route: ForSource, setup: Setup) => Source | Promise<Source>;
 
 /** The options that a route gives to a receiver. Pass them on: `pubsubPush({ ...route, verify })`. */

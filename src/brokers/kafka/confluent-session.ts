@@ -62,12 +62,10 @@ const frequentMetadata = {
   "metadata.max.age.ms": 900_000,
 };
 
-/** Judges an error of connecting. librdkafka has one code for a timeout and a refused connection, so only the text tells them apart. */
+/** Judges the error that the client has reported while it connected. A silent broker causes none for ten seconds. */
 function failureIn(text: string): StartFailure {
-  if (/timed out|timeout/i.test(text)) return "silent";
-  if (/refused|resol(ve|ution)|unreachable|no route|disconnected|reset by peer/i.test(text))
-    return "unreachable";
-  return /authenticat|SASL|SSL/i.test(text) ? "refused" : "silent";
+  if (/transport failure|resolution|refused/i.test(text)) return "unreachable";
+  return /authenticat|SSL/i.test(text) ? "refused" : "silent";
 }
 
 interface PollResult {
@@ -241,7 +239,7 @@ export class ConfluentSession implements KafkaSession {
       this.#consumer.connect({ timeout: connectTimeoutMs }, done),
     ).catch((error: unknown) => {
       const text = this.#lastError || errorToLog(error);
-      throw failedAs(failureIn(text), new Error(text, { cause: error }));
+      throw failedAs(failureIn(this.#lastError), new Error(text, { cause: error }));
     });
     try {
       const existing = metadata.topics.map(({ name }) => name);

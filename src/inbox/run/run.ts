@@ -61,7 +61,7 @@ export interface PendingStats {
   readonly outcomes: OutcomeCounts;
 }
 
-/** Whether a run makes progress. A consumer can be connected for days and receive nothing. */
+/** Whether a run makes progress. A consumer can be connected for days and receive nothing. While a service cannot start the source, `status` is `stalled`, and `lastError` says why. */
 export interface RunHealth extends Health {
   /** Messages that wait at the broker. With Kafka, only those of this process's partitions. `undefined` if the source cannot tell. */
   readonly lag: number | undefined;
