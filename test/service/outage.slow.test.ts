@@ -39,7 +39,7 @@ async function start(t: TestContext, name: string, { url, schema, handler = send
       third: { handler },
     },
     destinations: { mail: () => sent() },
-  } as never).start({ port: false, signals: false });
+  }).start({ port: false, signals: false });
   onTestEnd(t, () => service.stop());
   const lines = (): readonly string[] =>
     logged.flatMap((line) => /^warn: (?:\w+: )?The database ([\w ]+)\./.exec(line)?.[1] ?? []);
