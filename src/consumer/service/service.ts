@@ -1,4 +1,4 @@
-import { ignore } from "../../errors.ts";
+import { codeOf, ignore } from "../../errors.ts";
 import type { Run } from "../../inbox/run/run.ts";
 import { startOf } from "../../inbox/run/started.ts";
 import type { Work } from "../../inbox/run/work.ts";
@@ -8,6 +8,9 @@ import { within } from "../../util/within.ts";
 import { Entrance, type Served } from "./entrance.ts";
 import type { SourceRoute } from "./source-route.ts";
 import { serviceHealth, type ServiceHealth } from "./service-health.ts";
+
+/** An option for a host that must start without its broker, and restarts the service itself: a source that fails to start rejects `finished`. */
+export const restartedByHost: unique symbol = Symbol("restarted by its host");
 
 /** What a service runs, and how. See `StartOptions`. */
 export interface ServiceParts {
@@ -23,6 +26,7 @@ export interface ServiceParts {
   readonly host?: string | undefined;
   readonly drainMs?: number | undefined;
   readonly signals?: boolean | undefined;
+  readonly [restartedByHost]?: boolean;
   /** Stops the service when it aborts, also during the start. */
   readonly closed: AbortSignal;
   /** Called last, also after a failed start. */
@@ -98,6 +102,12 @@ export async function startService(parts: ServiceParts): Promise<Service> {
   const waitFor = (all: readonly Promise<void>[], ms: number): Promise<boolean> =>
     within(Promise.race([Promise.all(all), stopAsked]), ms);
 
+  function refused(error: unknown): void {
+    if (parts[restartedByHost] !== true || codeOf(error) === "invalid-option") throw error;
+    fail(error);
+    askToStop();
+  }
+
   async function start(): Promise<void> {
     if (parts.closed.aborted) return askToStop();
     parts.closed.addEventListener("abort", askToStop);
@@ -119,7 +129,10 @@ export async function startService(parts: ServiceParts): Promise<Service> {
       begin(name, route);
     }
     // Requests may fill the pool, and a worker that gets no connection while it starts would end the service.
-    await waitFor([...[...running.values()].map(startOf), ...routes.map(({ ready }) => ready)], leftMs);
+    await waitFor(
+      [...[...running.values()].map(startOf), ...routes.map(({ ready }) => ready.catch(refused))],
+      leftMs,
+    );
     if (stopping.signal.aborted) return;
     for (const route of routes) route.endWait(startWaitMs);
     isReady = true;

@@ -14,7 +14,7 @@ import type { Addressed } from "../../consumer/destination-definition.ts";
 import { ignore } from "../../errors.ts";
 import { createLog, textForAll, type Log } from "../../observe/log.ts";
 import { aFlag } from "../../util/options/option-rules.ts";
-import type { Service } from "../../consumer/service/service.ts";
+import { restartedByHost, type Service } from "../../consumer/service/service.ts";
 import { delayAfter } from "../../util/back-off.ts";
 import { forgottenOrm } from "./forgotten-orm.ts";
 import { atCall, bindProviders, providedBy, type Providers } from "./injected.ts";
@@ -141,7 +141,8 @@ export class ConsumerService<Name extends string = string, Effects extends Addre
   }
 
   async #start(): Promise<Service> {
-    return (this.#service = await this.consumer.start({ port: false, signals: false }));
+    const options = { port: false, signals: false, [restartedByHost]: true } as const;
+    return (this.#service = await this.consumer.start(options));
   }
 
   /** Starts the consumer again, so that the rest of the application does not end with a broker that is away. */
