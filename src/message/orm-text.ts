@@ -11,11 +11,13 @@ const prismaCodes = /^(?:RUNTIME\.(?:EN|DE)CODE_FAILED|ORM\.[A-Z_]+)$/;
 const prismaValue = /[,;] (?:got|(?:but )?received) |(?<=supplied|returned): /;
 /** Sequelize ends a plain `Error` with the object that it could not escape. */
 const invalidValue = /(?<=^Invalid value) (?:\S+ )?[{[][^]*[}\]]$/;
-/** The start of a statement as Knex builds it, also for MikroORM. */
+/** MikroORM appends the server's detail, which has the row that failed. Version 7 puts no statement before the reason. */
+const appendedDetail = /\n - detail: [^]*/;
+/** The start of a statement as Knex builds it, also for MikroORM 6. */
 const builtStatement =
   /(?:insert into|update|delete from|select(?: distinct)?) "[^"\n]{1,63}"(?:\.["*]| \("| set "| where | as "|, "| from ")/;
 
-/** Knex and MikroORM write "statement - reason". MikroORM fills in the values, and appends the row that failed. */
+/** Knex and MikroORM 6 write "statement - reason". MikroORM fills in the values, and appends the row that failed. */
 const dash = " - ";
 
 /** Returns an error's message without the statement, the values and the source code that an ORM has put into it. */
@@ -35,7 +37,8 @@ export function withoutCopiedValues(text: string): string {
   const call = text.search(/\nInvalid `[^\n]{1,500}` invocation/);
   if (call >= 0) return text.slice(0, call) + prismaReason(text.slice(call));
   const statement = text.search(builtStatement);
-  if (statement < 0 || !text.includes(dash, statement)) return text.replace(invalidValue, " …");
+  if (statement < 0 || !text.includes(dash, statement))
+    return text.replace(invalidValue, " …").replace(appendedDetail, " …");
   const reason = afterLastDash(text.slice(statement).replace(/\n - (?:detail|hint): [^]*/, ""));
   // The words may be the application's own, or a part of the reason, so the cut must show.
   return `${text.slice(0, statement)}… ${reason}`;
