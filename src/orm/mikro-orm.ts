@@ -1,13 +1,24 @@
+import { ignore } from "../errors.ts";
 import { knex, type Knex } from "./knex.ts";
 import { kysely, type Kysely } from "./kysely.ts";
 import { callNesting } from "./nesting.ts";
-import { endingThrough, hasMethods, missingIn, type DbWork, type OrmKind } from "./orm-kind.ts";
+import {
+  demandOf,
+  endingThrough,
+  hasMethods,
+  missingIn,
+  type DbWork,
+  type OrmKind,
+  type PgCounts,
+} from "./orm-kind.ts";
 import { replaceMethod } from "./replace-method.ts";
+
+type PgPool = PgCounts & { readonly options?: { readonly max: number } };
 
 interface EntityManager {
   /** Knex's transaction in version 6, and Kysely's in version 7. */
   getTransactionContext(): Knex | Kysely | undefined;
-  getConnection(): { getKnex?(): Knex; getClient?(): Kysely };
+  getConnection(): { getKnex?(): Knex; getClient?(): Kysely; getNativeClient?(): Promise<PgPool> };
   fork(options?: { readonly keepTransactionContext: boolean }): EntityManager;
   transactional(work: DbWork<EntityManager>): Promise<void>;
   flush(): Promise<void>;
@@ -30,6 +41,9 @@ interface Settings {
   };
 }
 
+/** The pool of each connection of version 7, which hands it out only through a promise. */
+const pgPools = new WeakMap<object, PgPool>();
+
 const isKnex = (context: Knex | Kysely): context is Knex => typeof context === "function";
 
 /** MikroORM: `orm.em.transactional((em) => …)`. */
@@ -48,9 +62,14 @@ export const mikroOrm: OrmKind<MikroOrm, EntityManager> = {
     replaceMethod(connection, "transactional", (call, args) => callNesting(call, args, {}));
     if (connection.getKnex !== undefined) knex.watch(connection.getKnex(), calls);
     else kysely.watch(connection.getClient!(), calls);
+    // It rejects if the application has brought its own Kysely. The size of the pool then stays unknown.
+    connection.getNativeClient?.().then((pool) => pgPools.set(connection, pool), ignore);
   },
   poolUse({ em }) {
-    const pool = em.getConnection().getKnex?.().client.pool;
+    const connection = em.getConnection();
+    const pgPool = pgPools.get(connection);
+    if (pgPool?.options !== undefined) return { max: pgPool.options.max, demand: demandOf(pgPool) };
+    const pool = connection.getKnex?.().client.pool;
     return pool && { max: pool.max, demand: pool.numUsed() + pool.numPendingAcquires() };
   },
   async senderOf(em) {
