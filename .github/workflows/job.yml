@@ -42,6 +42,11 @@ jobs:
         with:
           go-version-file: test/support/services/pubsub-server/go.mod
           cache: false
+      # For RabbitMQ 4.
+      - uses: mamba-org/setup-micromamba@v2
+        if: inputs.name == 'newest'
+        with:
+          init-shell: none
       - name: Cache npm's downloads
         uses: actions/cache@v5
         with:

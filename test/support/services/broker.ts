@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { delimiter, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { killWithUs } from "../kill-with-us.ts";
 import { freePorts, isFree } from "./ports.ts";
@@ -147,4 +147,13 @@ export function programPath(name: string, ...moreDirectories: readonly string[])
     .find((path) => existsSync(path));
   if (found === undefined) throw new Error(`${name} is not installed: see scripts/install-brokers.sh`);
   return found;
+}
+
+/** The folder of the version that a variable chooses: TEST_NATS=2.15 gives `.cache/nats-2.15`. Undefined without the variable. */
+export function chosenHome(broker: "rabbitmq" | "nats"): string | undefined {
+  const version = process.env[`TEST_${broker.toUpperCase()}`];
+  if (!version) return undefined;
+  const home = resolve(import.meta.dirname, "../../../.cache", `${broker}-${version}`);
+  if (!existsSync(home)) throw new Error(`${home} is not installed: see scripts/install-brokers.sh --newest`);
+  return home;
 }

@@ -1,7 +1,7 @@
 import { connect } from "amqplib";
 import { writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { programPath, startBroker, type Broker } from "./broker.ts";
+import { delimiter, dirname, join } from "node:path";
+import { chosenHome, programPath, startBroker, type Broker } from "./broker.ts";
 
 const host = "127.0.0.1";
 
@@ -14,13 +14,23 @@ export interface RabbitmqFacts {
   readonly management?: string | undefined;
 }
 
-/** Starts RabbitMQ with its management plugin. */
+/** The folders of RabbitMQ's scripts, and of the Erlang that they need. */
+function installation(): { readonly scripts: string; readonly erlangBin: string } {
+  const home = chosenHome("rabbitmq");
+  if (home) return { scripts: join(home, "lib/rabbitmq/sbin"), erlangBin: join(home, "bin") };
+  return {
+    // The program on the PATH changes to another account first. The real one lies beside this file.
+    scripts: dirname(programPath("rabbitmq-server-wait", "/usr/lib/rabbitmq/bin")),
+    erlangBin: dirname(programPath("epmd", "/usr/lib/erlang/bin")),
+  };
+}
+
+/** Starts RabbitMQ with its management plugin. TEST_RABBITMQ chooses another version than the system's. */
 export const startRabbitmq = (): Promise<Broker<RabbitmqFacts>> =>
   startBroker(["amqp", "erlang", "epmd", "management"], async (directory, ports) => {
     const { amqp: port = 0, erlang, epmd, management } = ports;
     const at = (name: string): string => join(directory, name);
-    // The program on the PATH changes to another account first. The real one lies beside this file.
-    const bin = dirname(programPath("rabbitmq-server-wait", "/usr/lib/rabbitmq/bin"));
+    const { scripts, erlangBin } = installation();
     const url = `amqp://guest:guest@${host}:${port}`;
     const settings = {
       "log.console": true,
@@ -40,14 +50,15 @@ export const startRabbitmq = (): Promise<Broker<RabbitmqFacts>> =>
       commands: [
         // Erlang would start this by itself, as a daemon that stays.
         {
-          program: programPath("epmd", "/usr/lib/erlang/bin"),
+          program: join(erlangBin, "epmd"),
           args: ["-port", String(epmd), "-address", host],
         },
         {
-          program: join(bin, "rabbitmq-server"),
+          program: join(scripts, "rabbitmq-server"),
           args: [],
           env: {
             ...names,
+            PATH: [erlangBin, process.env["PATH"]].join(delimiter),
             HOME: directory,
             RABBITMQ_NODENAME: `inbox${port}@localhost`,
             RABBITMQ_NODE_IP_ADDRESS: host,

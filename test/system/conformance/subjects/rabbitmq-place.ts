@@ -38,9 +38,10 @@ export async function openQueue(
     await (await publisher.channel()).deleteQueue(queue).catch(() => undefined);
     await publisher.close();
   });
-  await (
-    await publisher.channel()
-  ).assertQueue(queue, { durable: true, arguments: { "x-queue-type": type } });
+  // RabbitMQ 4 limits the deliveries of a quorum queue by default. Only that version takes -1 for "unlimited".
+  const isLimited = type === "quorum" && (await publisher.majorVersion()) >= 4;
+  const settings = { "x-queue-type": type, ...(isLimited && { "x-delivery-limit": -1 }) };
+  await (await publisher.channel()).assertQueue(queue, { durable: true, arguments: settings });
   const proxy = needs.line ? await faultProxy(t, facts) : undefined;
   const url = new URL(facts.url);
   if (proxy !== undefined) url.host = `${proxy.host}:${proxy.port}`;
@@ -62,23 +63,35 @@ export async function openQueue(
 
 interface Publisher {
   channel(): Promise<ConfirmChannel>;
+  majorVersion(): Promise<number>;
+  close(): Promise<void>;
+}
+
+interface Opened {
+  readonly channel: ConfirmChannel;
+  readonly version: string;
   close(): Promise<void>;
 }
 
 /** A connection that is made again after the broker was. */
 function publisherOf(url: string): Publisher {
-  let current: Promise<{ channel: ConfirmChannel; close: () => Promise<void> }> | undefined;
-  async function open(): Promise<{ channel: ConfirmChannel; close: () => Promise<void> }> {
+  let current: Promise<Opened> | undefined;
+  async function open(): Promise<Opened> {
     const connection = await connect(url);
     const forget = (): void => void (current = undefined);
     connection.on("error", forget);
     connection.on("close", forget);
     const channel = await connection.createConfirmChannel();
     channel.on("error", () => undefined);
-    return { channel, close: () => connection.close() };
+    return {
+      channel,
+      version: connection.connection.serverProperties.version,
+      close: () => connection.close(),
+    };
   }
   return {
     channel: async () => (await (current ??= open())).channel,
+    majorVersion: async () => parseInt((await (current ??= open())).version),
     close: async () => (await current?.catch(() => undefined))?.close().catch(() => undefined),
   };
 }

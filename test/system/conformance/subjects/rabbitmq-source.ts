@@ -21,6 +21,6 @@ export function makeRabbitmqSource(config: RabbitmqConfig, client: RabbitmqClien
     queue,
     identity: formats.rabbitmq({ producer: "shop" }),
     key: { header: "key" },
-    queueFacts: { type, acknowledgementTimeoutMs },
+    queueFacts: { type, acknowledgementTimeoutMs, deliveryLimit: "unlimited" },
   });
 }
