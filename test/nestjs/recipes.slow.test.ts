@@ -1,11 +1,10 @@
 import "reflect-metadata";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { ClsPluginTransactional, Transactional, TransactionHost } from "@nestjs-cls/transactional";
-import { TransactionalAdapterTypeOrm } from "@nestjs-cls/transactional-adapter-typeorm";
+import type { TransactionHost as Host } from "@nestjs-cls/transactional";
 import { Global, Inject, Injectable, Module, type ModuleMetadata } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
-import { ClsModule, ClsService } from "nestjs-cls";
+import type { ClsService as Cls } from "nestjs-cls";
 import type pg from "pg";
 import { DataSource } from "typeorm";
 import { defineConsumer, sent, sql, type MessageHandler } from "../../src/index.ts";
@@ -20,6 +19,7 @@ import { testOrm } from "../orm/test-orm.ts";
 import { listSource } from "../inbox/waiting/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
+import { clsVersions, type TypeOrmAdapter } from "./cls-versions.ts";
 
 const note = (text: string) => sql`insert into applied (message_id) values (${text})`;
 
@@ -70,7 +70,7 @@ test("repositories join the transaction of their own message, and work as before
   assert.equal(await balance(), 58);
 });
 
-type Recipe = (orm: DataSource, cls: ClsService, host: TransactionHost) => ConsumerModuleOptions["around"];
+type Recipe = (orm: DataSource, cls: Cls, host: Host) => ConsumerModuleOptions["around"];
 
 const transactional: Record<string, Recipe> = {
   typeormRepositories: (orm) => typeormRepositories(orm),
@@ -83,45 +83,47 @@ const transactional: Record<string, Recipe> = {
       }),
 };
 
-for (const [name, around] of Object.entries(transactional)) {
-  test(`@Transactional() joins the handler's transaction with ${name}`, async (t) => {
-    const { orm, pool, schema, balance, effects } = await testOrm(t, "TypeORM");
-    let attempts = 0;
-    @Injectable()
-    class Payments {
-      @Inject(TransactionHost) private readonly host!: TransactionHost<TransactionalAdapterTypeOrm>;
+for (const [version, load] of Object.entries(clsVersions))
+  for (const [name, around] of Object.entries(transactional)) {
+    test(`@Transactional() of ${version} joins the handler's transaction with ${name}`, async (t) => {
+      const { ClsModule, ClsService, ClsPluginTransactional, Transactional, TransactionHost, adapter } =
+        await load();
+      const { orm, pool, schema, balance, effects } = await testOrm(t, "TypeORM");
+      let attempts = 0;
+      @Injectable()
+      class Payments {
+        @Inject(TransactionHost) private readonly host!: Host<TypeOrmAdapter>;
 
-      @Transactional()
-      async add(): Promise<void> {
-        await this.host.tx.increment("account", { id: "a" }, "balance", 5);
-      }
+        @Transactional()
+        async add(): Promise<void> {
+          await this.host.tx.increment("account", { id: "a" }, "balance", 5);
+        }
 
-      async credit(): Promise<unknown> {
-        await this.add();
-        if (++attempts === 1) throw new Error("not now");
-        return note("done");
+        async credit(): Promise<unknown> {
+          await this.add();
+          if (++attempts === 1) throw new Error("not now");
+          return note("done");
+        }
       }
-    }
-    const adapter = new TransactionalAdapterTypeOrm({ dataSourceToken: DataSource });
-    await start(t, {
-      imports: [
-        ClsModule.forRoot({ global: true, plugins: [new ClsPluginTransactional({ adapter })] }),
-        ConsumerModule.forRootAsync({
-          inject: [DataSource, ClsService, TransactionHost],
-          useFactory: (...parts: Parameters<Recipe>) => ({
-            consumer: onePayment("accounting", { pool, schema }, injected(Payments, "credit")),
-            orm,
-            around: around(...parts),
+      await start(t, {
+        imports: [
+          ClsModule.forRoot({ global: true, plugins: [new ClsPluginTransactional({ adapter })] }),
+          ConsumerModule.forRootAsync({
+            inject: [DataSource, ClsService, TransactionHost],
+            useFactory: (...parts: Parameters<Recipe>) => ({
+              consumer: onePayment("accounting", { pool, schema }, injected(Payments, "credit")),
+              orm,
+              around: around(...parts),
+            }),
           }),
-        }),
-      ],
-      providers: [Payments, { provide: DataSource, useValue: orm }],
-      exports: [DataSource],
+        ],
+        providers: [Payments, { provide: DataSource, useValue: orm }],
+        exports: [DataSource],
+      });
+      await until(effects, ({ done }) => done === 1);
+      assert.deepEqual([await balance(), attempts], [5, 2]);
     });
-    await until(effects, ({ done }) => done === 1);
-    assert.deepEqual([await balance(), attempts], [5, 2]);
-  });
-}
+  }
 
 for (const name of [
   "TypeORM",

@@ -11,7 +11,7 @@ import { createAdmin, quarantine } from "../../src/index.ts";
 import { message } from "../inbox/support.ts";
 import { keepLog } from "../support/log.ts";
 import type { Prisma8Client } from "./prisma-8-client.ts";
-import { subjectNames } from "./subjects.ts";
+import { MikroAccount, subjectNames } from "./subjects.ts";
 import { testOrm } from "./test-orm.ts";
 
 interface Account {
@@ -76,12 +76,12 @@ const calls: Readonly<Record<string, Calls>> = {
     ],
   },
   MikroORM: {
-    insert: (db: MikroManager, row) => db.insert<Account>("account", row),
+    insert: (db: MikroManager, row) => db.insert(MikroAccount, row),
     refused: [
-      [/account not found$/, (db: MikroManager) => db.findOneOrFail<Account>("account", { id: secret })],
+      [/account not found$/, (db: MikroManager) => db.findOneOrFail(MikroAccount, { id: secret })],
       [
         /account.balance is required, 'undefined' found$/,
-        (db: MikroManager) => db.persist(db.create<{ id: string }>("account", { id: secret })).flush(),
+        (db: MikroManager) => db.persist(db.create(MikroAccount, { id: secret }, { partial: true })).flush(),
       ],
     ],
   },

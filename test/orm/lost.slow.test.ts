@@ -28,13 +28,14 @@ for (const name of ["Prisma", "Prisma 8", "TypeORM", "Sequelize", "MikroORM"] as
       proxy.cutAll();
       return add(db, "a");
     };
+    const commit = name === "MikroORM" ? "commit" : "COMMIT";
     // None of these counts as a failure of the message.
     const unknown = ["failed", "commit-unknown", undefined];
-    assert.deepEqual(await deliver("m1", () => proxy.dropReplyTo("COMMIT")), unknown);
+    assert.deepEqual(await deliver("m1", () => proxy.dropReplyTo(commit)), unknown);
     assert.deepEqual(await deliver("m1"), ["duplicate", undefined, undefined]);
     assert.deepEqual([calls, await balance()], [1, 1]);
 
-    assert.deepEqual(await deliver("m2", () => proxy.cutBefore("COMMIT")), unknown);
+    assert.deepEqual(await deliver("m2", () => proxy.cutBefore(commit)), unknown);
     assert.deepEqual(await deliver("m3", cutAndGoOn), ["failed", "connection-lost", undefined]);
     assert.equal(await balance(), 1);
     for (const id of ["m2", "m3"]) assert.deepEqual(await deliver(id), ["applied", undefined, undefined]);

@@ -45,7 +45,7 @@ for (const name of subjectNames)
       const helper = (): Promise<void> =>
         transaction(async (db) => {
           await add(db, "a");
-          // MikroORM sends its changes before a read.
+          if (name === "MikroORM") await (db as { flush(): Promise<void> }).flush();
           await join(db);
           written.open();
           await ended.opened;

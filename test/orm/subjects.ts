@@ -1,4 +1,10 @@
-import { EntitySchema as MikroEntity, LockMode, MikroORM, type EntityManager } from "@mikro-orm/postgresql";
+import {
+  EntitySchema as MikroEntity,
+  LockMode,
+  MikroORM,
+  type Collection,
+  type EntityManager,
+} from "@mikro-orm/postgresql";
 import { PrismaPg } from "@prisma/adapter-pg";
 import { eq, sql } from "drizzle-orm";
 import { drizzle, type NodePgDatabase } from "drizzle-orm/node-postgres";
@@ -73,21 +79,25 @@ const TypeOrmTransfer = new EntitySchema<{ id: string; account: object }>({
 interface MikroAccountRow {
   id: string;
   balance: number;
-  transfers: Iterable<{ id: string }>;
+  transfers: Collection<MikroTransferRow>;
 }
-const MikroAccount = new MikroEntity<MikroAccountRow>({
+interface MikroTransferRow {
+  id: string;
+  account: MikroAccountRow;
+}
+export const MikroAccount: MikroEntity<MikroAccountRow> = new MikroEntity({
   name: "account",
   properties: {
     id: { type: "text", primary: true },
     balance: { type: "int" },
-    transfers: { kind: "1:m", entity: () => "transfer", mappedBy: "account" as never },
+    transfers: { kind: "1:m", entity: () => MikroTransfer, mappedBy: "account" as never },
   },
 });
-const MikroTransfer = new MikroEntity({
+const MikroTransfer: MikroEntity<MikroTransferRow> = new MikroEntity({
   name: "transfer",
   properties: {
     id: { type: "text", primary: true },
-    account: { kind: "m:1", entity: () => "account", joinColumn: "account_id" },
+    account: { kind: "m:1", entity: () => MikroAccount, joinColumn: "account_id" },
   },
 });
 
@@ -235,7 +245,7 @@ const subjects = {
       schema,
       entities: [MikroAccount, MikroTransfer],
       // It does not read the options of a URL.
-      driverOptions: { connection: { options: `-c search_path=${schema}` } },
+      driverOptions: { options: `-c search_path=${schema}` },
     });
     return {
       orm,

@@ -16,7 +16,7 @@ import { onTestEnd } from "../support/cleanup.ts";
 import { openScene } from "./joined/scene.ts";
 import { clients } from "./joined/clients.ts";
 import { nested } from "./nested.ts";
-import type { SubjectName } from "./subjects.ts";
+import { MikroAccount, type SubjectName } from "./subjects.ts";
 import { testOrm } from "./test-orm.ts";
 
 const account = pgTable("account", { id: text().primaryKey(), balance: integer().notNull() });
@@ -213,15 +213,15 @@ const subjects: Partial<Record<SubjectName, { forgotten: Calls; correct: Calls }
     ],
   },
   MikroORM: {
-    forgotten: [(db: MikroManager) => void db.qb("account").update({ balance: 7 })],
+    forgotten: [(db: MikroManager) => void db.qb(MikroAccount).update({ balance: 7 })],
     correct: [
       async (db: MikroManager) => {
-        const query = db.createQueryBuilder("account");
+        const query = db.createQueryBuilder(MikroAccount);
         void query.update({ balance: 7 });
         await query.execute();
       },
-      (db: MikroManager) => db.nativeUpdate("account", { id: "a" }, { balance: 7 }),
-      (db: MikroManager) => void db.qb("account").select("*"),
+      (db: MikroManager) => db.nativeUpdate(MikroAccount, { id: "a" }, { balance: 7 }),
+      (db: MikroManager) => void db.qb(MikroAccount).select("*"),
     ],
   },
 };

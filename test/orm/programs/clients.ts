@@ -18,6 +18,7 @@ import { installPackages } from "../../support/install-packages.ts";
 import { prisma6Client } from "../prisma-6-client.ts";
 import { prismaClient } from "../prisma-client.ts";
 import type { Library } from "./library.ts";
+import { watchFlushes } from "./mikro-orm-flushes.ts";
 import type { Kind } from "./program.ts";
 
 /** The global client, or a transaction object. */
@@ -284,7 +285,7 @@ const openers = {
     const Account = new MikroEntity<{ id: string }>({ name: "account", properties: { id } });
     const Transfer = new MikroEntity<{ id: string; account: { id: string } }>({
       name: "transfer",
-      properties: { id, account: { kind: "m:1", entity: () => "account" } },
+      properties: { id, account: { kind: "m:1", entity: () => Account } },
     });
     const orm = await MikroORM.init({
       clientUrl: url,
@@ -292,7 +293,7 @@ const openers = {
       pool: { min: 0, max: poolSize },
       schemaGenerator: { ignoreSchema: ["inbox"] },
       // It does not read the options of a URL.
-      driverOptions: { log: { warn: ignore }, connection: Object.fromEntries(new URL(url).searchParams) },
+      driverOptions: Object.fromEntries(new URL(url).searchParams),
     });
     const pool = poolOf(url);
     return {
@@ -308,10 +309,7 @@ const openers = {
       relation: (em, name, other) =>
         em.persist(em.create(Transfer, { id: other, account: em.create(Account, { id: name }) })).flush(),
       persist: (em, name) => void em.persist(em.create(Account, { id: name })),
-      watchFlush(em) {
-        const unit = em.getUnitOfWork() as unknown as { working: boolean; flushQueue: unknown[] };
-        return () => !unit.working && unit.flushQueue.length > 0;
-      },
+      watchFlush: watchFlushes(),
       lacks: (kind) => kind === "timer",
       close: () => Promise.all([orm.close(), pool.end()]),
     };
