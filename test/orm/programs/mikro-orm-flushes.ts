@@ -3,7 +3,6 @@ import { UnitOfWork, type EntityManager } from "@mikro-orm/postgresql";
 /** The flushes of each unit of work that have not settled. MikroORM's own queue is private. */
 const openFlushes = new WeakMap<UnitOfWork, Set<{ isBehindFailure: boolean }>>();
 
-// eslint-disable-next-line @typescript-eslint/unbound-method -- it is called with its unit
 const { commit } = UnitOfWork.prototype;
 
 function notedCommit(this: UnitOfWork): Promise<void> {
