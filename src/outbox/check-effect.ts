@@ -10,7 +10,7 @@ import { showValue } from "../util/show-value.ts";
 import { refuseUnknownNames } from "../util/options/unknown-names.ts";
 import type { EffectAddress } from "../store/effects/cancel.ts";
 import type { AskedEffect, NewEffect } from "../store/effects/effect.ts";
-import type { Clock } from "./clock.ts";
+import { oneReading, type Clock } from "./clock.ts";
 import { effectDigest, isDerivedEffectId } from "./effect-id.ts";
 import type { EffectInput, EffectTarget } from "./effect.ts";
 import { jsonText, type NotJsonError } from "./json-text.ts";
@@ -49,6 +49,8 @@ const targetFields = { ...fields, producer: true } as const;
 export interface EffectContext {
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly clock?: Clock | undefined;
+  /** The `oneReading` of that clock, if several effects are stored together. */
+  readonly now?: (() => number) | undefined;
   /** The size of what the inbox has accepted and the effect may pass on. It is added to each limit of size. */
   readonly acceptedBytes?: (() => number) | undefined;
 }
@@ -68,7 +70,7 @@ export function readEffect(
   producer: string,
   id: unknown,
   input: Omit<EffectInput, "id">,
-  { headers: added, clock, acceptedBytes }: EffectContext = {},
+  { headers: added, clock, now = oneReading(clock), acceptedBytes }: EffectContext = {},
 ): AskedEffect {
   if (typeof input !== "object" || input === null) {
     throw invalid(undefined, `An effect must be an object, not ${showValue(input)}.`);
@@ -82,7 +84,7 @@ export function readEffect(
   if (fault !== undefined) throw invalid(id, fault.replace("The message has", "It has"));
   const excess = excessOf(candidate, 0) && excessOf(candidate, acceptedBytes?.() ?? 0);
   if (excess !== undefined) throw invalid(id, excess);
-  const delayMs = delayOf(id, input, clock);
+  const delayMs = delayOf(id, input, now);
   // Without a time, the database dates it. That would miss the kit's time, and be a moment off `notBefore`, which at midnight is another day.
   const byKit = clock?.aheadMs ? new Date(Date.now() + clock.aheadMs + (delayMs ?? 0)) : undefined;
   const time = input.time ?? (delayMs === undefined ? undefined : input.notBefore) ?? byKit;
@@ -184,13 +186,13 @@ function checkDestination(id: unknown, destination: unknown): void {
 }
 
 /** Returns how long an effect must wait, or `undefined` if it is due now. */
-function delayOf(id: unknown, input: Omit<EffectInput, "id">, clock: Clock | undefined): number | undefined {
+function delayOf(id: unknown, input: Omit<EffectInput, "id">, now: () => number): number | undefined {
   const { delayMs, notBefore } = input;
   if (delayMs !== undefined && notBefore !== undefined)
     throw invalid(id, "Give either delayMs or notBefore, not both.");
   if (notBefore !== undefined && (!isDate(notBefore) || Number.isNaN(notBefore.getTime())))
     throw invalid(id, `notBefore must be a valid Date, not ${showValue(notBefore)}.`);
-  const ms = notBefore === undefined ? delayMs : notBefore.getTime() - Date.now() - (clock?.aheadMs ?? 0);
+  const ms = notBefore === undefined ? delayMs : notBefore.getTime() - now();
   if (ms === undefined) return undefined;
   if (typeof ms === "number" && Math.abs(ms) <= longestDelayMs) return ms > 0 ? Math.ceil(ms) : undefined;
   throw invalid(

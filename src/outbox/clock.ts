@@ -9,3 +9,12 @@ export const ownClock: unique symbol = Symbol.for("transactional-inbox.clock") a
 
 /** Returns the clock in a consumer's definition. */
 export const clockOf = (definition: object): Clock => Reflect.get(definition, ownClock) as Clock;
+
+/**
+ * Returns a function that reads the time at its first call, and then repeats it. The delays of effects that are stored together count from one moment
+ * in the database. If each had its own reading, the second of two effects with the same `notBefore` would get a shorter delay, and overtake the first.
+ */
+export function oneReading(clock: Clock | undefined): () => number {
+  let time: number | undefined;
+  return () => (time ??= Date.now() + (clock?.aheadMs ?? 0));
+}

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createAdmin, idempotent, quarantine, retryIn } from "../../src/index.ts";
 import { clinic, target, type Step } from "./clinic.ts";
 
@@ -18,6 +19,17 @@ test("timers that inherit a key do not wait for each other, and those that name 
   });
   await apply(({ outbox }) => outbox.setTimer(timer(5, "moved")));
   assert.deepEqual(await pass("6h"), ["poison", "beside", "named", "poison", "moved"]);
+});
+
+test("a handler's effects with one key and one notBefore keep their order, however long the handler takes", async (t) => {
+  const { apply, timer, pass } = await clinic(t);
+  const due = { ...timer(1), key: "visit-17" };
+  await apply(async ({ outbox }) => {
+    outbox.send({ ...due, id: "a", json: "debit" });
+    await sleep(20);
+    outbox.send({ ...due, id: "b", json: "close" });
+  });
+  assert.deepEqual(await pass("2h"), ["debit", "close"]);
 });
 
 test("a timeout runs while its poller asks to be retried", async (t) => {
