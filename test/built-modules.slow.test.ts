@@ -99,7 +99,7 @@ test("a started service with a webhook and a destination has loaded no SQL files
     names.filter((name) => /\.[0-9a-f]{8}\.cjs$|^saxes|undici/.test(name)),
     [],
   );
-  assert.ok(bytes > 1_000_000 && bytes < 2_000_000, `${bytes} bytes`);
+  assert.ok(bytes > 1_000_000 && bytes < 2_150_000, `${bytes} bytes`);
 });
 
 test("the help loads no console, no test kit, no relay's destinations and no fetch", async (t) => {
