@@ -109,7 +109,7 @@ for (const [name, { args, config }] of Object.entries(servers))
       routes: { jobs: { handler: () => assert.fail("The sender runs no worker.") } },
     }).with({ url });
     const column = async (query: string): Promise<unknown[]> =>
-      (await pool.query({ text: query, rowMode: "array" })).rows.flat();
+      (await pool.query<unknown[]>({ text: query, rowMode: "array" })).rows.flat();
     const connected = `select distinct application_name from pg_stat_activity where application_name like '${schema} %'`;
 
     for (let version = 0; version <= 3; version++) {

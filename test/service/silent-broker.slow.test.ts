@@ -47,7 +47,7 @@ function startProcess(t: TestContext, { url, broker }: Case, port: number) {
     listening: Promise.race([said.promise, closed]),
     /** Waits until the process has ended by itself, and compares what it has printed. */
     async ends(expected: RegExp) {
-      const [code] = await closed;
+      const [code] = (await closed) as [number | null];
       assert.equal(code, 0, stderr);
       assert.match(stdout, expected, stdout + stderr);
     },
