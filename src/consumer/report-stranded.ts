@@ -1,6 +1,7 @@
 import { strandedProblem } from "../doctor/stranded-problem.ts";
 import { ignore } from "../errors.ts";
 import { listStranded, type Stranded } from "../store/doctor/stranded-effects.ts";
+import { inTime } from "../store/many-schemas/in-time.ts";
 import { homeStore, isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { isOutage } from "../store/outage.ts";
 import { recordDestinations } from "../store/workers/recorded-destinations.ts";
@@ -35,10 +36,10 @@ export async function reportStranded(opened: Pick<OpenConsumer, "store" | "log">
   if (isSchemaStores(store)) strandedInTenants(store).then(report).catch(ignore);
 }
 
-/** Looks in one schema at a time. Workers and relays report a schema that does not answer. */
+/** Looks in one schema at a time, and does not wait for a locked one. Workers and relays report a schema that does not answer. */
 async function strandedInTenants(stores: SchemaStores): Promise<ReadonlyMap<string, readonly Stranded[]>> {
   const found = new Map<string, readonly Stranded[]>();
   for (const schema of await stores.list())
-    found.set(schema, await listStranded(stores.storeOf(schema), stores.home).catch(() => []));
+    found.set(schema, await listStranded(inTime(stores.storeOf(schema)), stores.home).catch(() => []));
   return found;
 }
