@@ -350,8 +350,8 @@ const clockReaders: Readonly<Record<string, string>> = {
   "webhooks/receiver": "signatures hold the time of day",
   "doctor/doctor": "compares this clock with the database's",
   "observe/id-watch": "only warns",
-  "outbox/check-effect": "turns the application's date into a delay, which the database counts",
-  "outbox/clock": "Turns a program's notBefore into a delay, which the database then counts.",
+  "outbox/check-effect": "dates an effect by the test kit's time",
+  "outbox/clock": "turns the application's date into a delay, which the database counts",
   "testing/signed-request": "signatures hold the time of day",
   "testing/kit-clock": "tells a test the time from which its dates count",
 };
