@@ -12,6 +12,7 @@ import type { AskedEffect } from "../store/effects/effect.ts";
 import type { ResultRoute } from "../store/effects/result-routes.ts";
 import { jsonIn } from "./accepted-body.ts";
 import { namesOf } from "./bind-route.ts";
+import { declaredDestinations } from "./declared-destinations.ts";
 import type { ConsumerDefinition } from "./definition.ts";
 import type { DestinationDefinition, RouteDestination } from "./destination-definition.ts";
 
@@ -80,9 +81,8 @@ export const failureRoutes = (definition: ConsumerDefinition): ReadonlyMap<strin
 
 /** Returns the `resultRoute` of each destination that states one, for the consumer's effects and those of its former name. */
 export function resultRoutes(definition: ConsumerDefinition): readonly ResultRoute[] {
-  const { name: consumer, formerConsumer, outbox, destinations = {} } = definition;
-  const producers =
-    outbox?.producer === undefined ? [consumer, formerConsumer ?? []].flat() : [outbox.producer];
+  const { destinations = {} } = definition;
+  const { consumer, producers } = declaredDestinations(definition);
   return Object.entries(destinations).flatMap(([destination, one]) => {
     const { resultRoute } = one as Partial<RouteDestination>;
     if (resultRoute === undefined) return [];

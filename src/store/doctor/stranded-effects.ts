@@ -29,7 +29,7 @@ const firstOfSlots = (state: string, order: string): string => `
 
 /**
  * By waiting_ready, waiting_scheduled, waiting_behind, effect_bundle_pkey and quarantine_list. Each producer has its own slots once a relay
- * has sorted the queue, so the first row there tells whether it has any. It reads nothing of the queues `$1`.
+ * has sorted the queue, so the first row there tells whether it has any. It skips the queues `$1`.
  * With `=` in place of `between`, the planner would read a primary key in its order.
  */
 const waitingSql = `
